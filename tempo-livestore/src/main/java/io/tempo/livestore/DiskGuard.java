@@ -6,6 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -35,7 +36,14 @@ final class DiskGuard {
 
         /** Of the disk that has a directory. */
         static FreeSpace of(Path directory) {
-            return () -> Files.getFileStore(directory).getUsableSpace();
+            // Finding the store reads the system's table of mounts, so it is done once.
+            AtomicReference<FileStore> store = new AtomicReference<>();
+            return () -> {
+                if (store.get() == null) {
+                    store.set(Files.getFileStore(directory));
+                }
+                return store.get().getUsableSpace();
+            };
         }
     }
 
