@@ -3,6 +3,8 @@ package io.tempo.distributor;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.ChannelOption;
 import io.tempo.core.config.CorsConfig;
 import io.tempo.core.server.CrossOrigin;
 import io.tempo.core.server.ListenerTls;
@@ -35,6 +37,9 @@ public final class Receivers implements AutoCloseable {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration STOP_TIME = Duration.ofSeconds(3);
+
+    /** Bodies are read in pieces of up to this size; each passes through all of the HTTP stack. */
+    private static final int PIECE_BYTES = 1 << 18;
 
     private final ExecutorService workers =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("ingest-", 0).factory());
@@ -102,6 +107,13 @@ public final class Receivers implements AutoCloseable {
     private static ServerBuilder builder(InetSocketAddress address, ListenerTls tls) {
         return Servers.builder(address, tls, STOP_TIME)
                 .maxRequestLength(0)
+                .http1MaxChunkSize(PIECE_BYTES)
+                .childChannelOption(
+                        ChannelOption.RECVBUF_ALLOCATOR,
+                        new AdaptiveRecvByteBufAllocator(
+                                AdaptiveRecvByteBufAllocator.DEFAULT_MINIMUM,
+                                AdaptiveRecvByteBufAllocator.DEFAULT_INITIAL,
+                                PIECE_BYTES))
                 .requestTimeout(REQUEST_TIMEOUT)
                 .idleTimeout(IDLE_TIMEOUT)
                 // A client that is still sending a refused body gets to read why.

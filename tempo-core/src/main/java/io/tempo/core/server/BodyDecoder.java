@@ -9,6 +9,8 @@ import io.grpc.Status;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.zip.GZIPInputStream;
@@ -56,7 +58,7 @@ public final class BodyDecoder {
             }
             try (InputStream in =
                     open(name, new ByteArrayInputStream(body.bytes(), 0, body.length()))) {
-                readAll(body, in, maxLength);
+                readAll(body, in, expectedLength(body, name), maxLength);
             }
         } catch (IOException | RuntimeException e) {
             throw new RequestException(
@@ -80,9 +82,25 @@ public final class BodyDecoder {
         };
     }
 
-    private static void readAll(RequestBody body, InputStream in, int maxLength)
+    /** A guess of the room that the unpacked body needs, with a byte to spare to see its end. */
+    private static long expectedLength(RequestBody body, String encoding) {
+        if (encoding.equals("gzip") && body.length() >= Integer.BYTES) {
+            // ISIZE, the last field of a member (RFC 1952, 2.3.1).
+            long promised =
+                    Integer.toUnsignedLong(
+                            ByteBuffer.wrap(body.bytes())
+                                    .order(ByteOrder.LITTLE_ENDIAN)
+                                    .getInt(body.length() - Integer.BYTES));
+            if (body.canBelieve(promised)) {
+                return promised + 1;
+            }
+        }
+        return body.length() * 4L;
+    }
+
+    private static void readAll(RequestBody body, InputStream in, long expected, int maxLength)
             throws IOException, RequestException {
-        byte[] out = new byte[(int) Math.min(maxLength, Math.max(1024L, body.length() * 4L))];
+        byte[] out = new byte[(int) Math.min(maxLength, Math.max(1024L, expected))];
         body.acquire(out.length);
         int length = 0;
         while (true) {

@@ -15,6 +15,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
+import io.netty.buffer.ByteBuf;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,6 +109,13 @@ public abstract class RawUnaryGrpcService implements HttpService {
         }
     }
 
+    /** Bytes of the frame that a body begins with; -1 if its prefix has not come whole. */
+    private static long framedLength(ByteBuf first) {
+        return first.readableBytes() < PREFIX
+                ? -1
+                : PREFIX + first.getUnsignedInt(first.readerIndex() + 1);
+    }
+
     @Override
     public final HttpResponse serve(ServiceRequestContext ctx, HttpRequest request) {
         if (request.method() != HttpMethod.POST) {
@@ -120,7 +128,12 @@ public abstract class RawUnaryGrpcService implements HttpService {
             return HttpResponse.of(HttpStatus.UNSUPPORTED_MEDIA_TYPE);
         }
         return HttpResponse.of(
-                RequestBody.collect(ctx, request, budget, maxMessageLength + PREFIX)
+                RequestBody.collect(
+                                ctx,
+                                request,
+                                budget,
+                                maxMessageLength + PREFIX,
+                                RawUnaryGrpcService::framedLength)
                         .thenCompose(body -> handle(ctx, request, body))
                         .handle(
                                 (answer, failure) ->

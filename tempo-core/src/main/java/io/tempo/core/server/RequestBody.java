@@ -15,16 +15,21 @@ import org.reactivestreams.Subscription;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ToLongFunction;
 
 /**
  * The bytes of a request's body, counted against a budget until {@link #close}.
  *
- * <p>What is held never exceeds what has really arrived by more than half: a promised length is not
- * believed.
+ * <p>A promised length is allocated at once only while the budget is nearly unused, so clients that
+ * promise much and send little cannot exhaust it. Otherwise a body holds at most twice what has
+ * arrived.
  */
 public final class RequestBody implements AutoCloseable {
 
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
+
+    /** Promised lengths are believed until one in so many bytes of the budget is taken. */
+    private static final int BELIEVED_ONE_IN = 8;
 
     private final MemoryBudget budget;
     private byte[] bytes;
@@ -77,6 +82,11 @@ public final class RequestBody implements AutoCloseable {
         acquired += more;
     }
 
+    /** Whether there is so much room that {@code more} bytes may be held before they are seen. */
+    boolean canBelieve(long more) {
+        return budget.used() + more <= budget.limit() / BELIEVED_ONE_IN;
+    }
+
     /** Gives the memory back. */
     @Override
     public void close() {
@@ -93,9 +103,26 @@ public final class RequestBody implements AutoCloseable {
      */
     public static CompletableFuture<RequestBody> collect(
             ServiceRequestContext ctx, HttpRequest request, MemoryBudget budget, int maxLength) {
+        return collect(ctx, request, budget, maxLength, first -> -1);
+    }
+
+    /**
+     * The same for a body that begins with its length.
+     *
+     * @param framedLength gives the body's length from its first piece; -1 if that does not tell
+     */
+    static CompletableFuture<RequestBody> collect(
+            ServiceRequestContext ctx,
+            HttpRequest request,
+            MemoryBudget budget,
+            int maxLength,
+            ToLongFunction<ByteBuf> framedLength) {
         Collector collector =
                 new Collector(
-                        new RequestBody(budget), maxLength, request.headers().contentLength());
+                        new RequestBody(budget),
+                        maxLength,
+                        request.headers().contentLength(),
+                        framedLength);
         request.subscribe(
                 collector,
                 ctx.eventLoop(),
@@ -109,9 +136,15 @@ public final class RequestBody implements AutoCloseable {
         private final CompletableFuture<RequestBody> result = new CompletableFuture<>();
         private final RequestBody body;
         private final int maxLength;
-        private final long promised;
+        private final ToLongFunction<ByteBuf> framedLength;
+        private long promised;
 
-        Collector(RequestBody body, int maxLength, long promised) {
+        Collector(
+                RequestBody body,
+                int maxLength,
+                long promised,
+                ToLongFunction<ByteBuf> framedLength) {
+            this.framedLength = framedLength;
             this.body = body;
             this.maxLength = maxLength;
             this.promised = promised;
@@ -144,9 +177,12 @@ public final class RequestBody implements AutoCloseable {
             if (needed > maxLength) {
                 throw tooLarge(needed);
             }
+            if (promised < 0 && body.length == 0) {
+                promised = Math.min(maxLength, framedLength.applyAsLong(chunk));
+            }
             if (needed > body.bytes.length) {
                 int grown = (int) Math.min(maxLength, Math.max(needed, body.length * 3L / 2));
-                if (promised > grown && promised <= 2 * needed) {
+                if (promised >= needed && (promised <= 2 * needed || body.canBelieve(promised))) {
                     grown = (int) promised;
                 }
                 body.acquire(grown - body.bytes.length);
