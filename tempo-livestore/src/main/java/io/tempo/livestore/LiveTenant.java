@@ -2,6 +2,7 @@ package io.tempo.livestore;
 
 import io.tempo.core.block.DedicatedColumnChoice;
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.LiveTraces;
 import io.tempo.core.ingest.PushResult;
@@ -42,9 +43,6 @@ final class LiveTenant {
     private static final Duration RETRY_SOON = Duration.ofSeconds(1);
     private static final Duration RETRY_LATER = Duration.ofSeconds(10);
 
-    /** Size of a block as a part of the size of its requests, until one has been written. */
-    private static final double FIRST_GUESS = 0.3;
-
     private final LiveContext context;
     private final TenantId id;
     private final LiveStoreMetrics.OfTenant metrics;
@@ -54,6 +52,7 @@ final class LiveTenant {
     private final HeldBlocks blocks = new HeldBlocks(lock);
     private final ArrivalLog arrivals = new ArrivalLog();
     private final DedicatedColumnChoice dedicatedColumns = new DedicatedColumnChoice();
+    private final HeadSize headSize;
     private long lastMoment;
 
     /** Those that are open; each is told of the heads that are begun. */
@@ -68,7 +67,6 @@ final class LiveTenant {
     /** Segments that are being written: their blocks come here, though nobody may want them. */
     private int completions;
 
-    private double blockBytesPerWireByte = FIRST_GUESS;
     private volatile long memoryBytes;
     private volatile int liveTraces;
 
@@ -82,6 +80,8 @@ final class LiveTenant {
         this.context = context;
         this.id = id;
         this.source = source;
+        LiveStoreSettings settings = context.settings();
+        this.headSize = new HeadSize(settings.maxBlockBytes(), settings.maxHeadMemoryBytes());
         this.metrics = context.metrics().add(this);
     }
 
@@ -157,6 +157,9 @@ final class LiveTenant {
             try {
                 segment = head();
                 position = segment.log.append(batch, checksum, admission, limits, now);
+            } catch (OutOfMemoryError e) {
+                traces.undo(batch); // the request comes again
+                throw e;
             } catch (IOException e) {
                 traces.undo(batch);
                 LOG.warn("a request of tenant {} is refused: {}", id, e.getMessage());
@@ -198,10 +201,9 @@ final class LiveTenant {
     }
 
     private boolean cutIfFull(Segment segment) {
-        boolean full =
-                segment.wireBytes() * blockBytesPerWireByte >= context.settings().maxBlockBytes()
-                        || segment.memoryBytes() >= context.settings().maxHeadMemoryBytes();
+        boolean full = headSize.isFull(segment);
         if (full) {
+            headSize.filled(segment);
             cutHead(CutReason.MAX_BLOCK_BYTES);
         }
         return full;
@@ -227,7 +229,9 @@ final class LiveTenant {
         if (head == null) {
             UUID blockId = UUID.randomUUID();
             Instant now = context.clock().instant();
-            head = new Segment(blockId, now, source.begin(blockId, now));
+            // Before the log is begun, which nobody would close if there is no memory for this.
+            SpanColumnsBuilder columns = new SpanColumnsBuilder(headSize.takeRoom(context.memory()));
+            head = new Segment(blockId, now, source.begin(blockId, now), columns);
             views.forEach(view -> view.begun(blockId));
             account(head);
         }
@@ -497,19 +501,12 @@ final class LiveTenant {
             release(segment);
             if (block != null && wanted) {
                 blocks.add(block);
-                learnSize(segment, block);
+                headSize.written(segment, block.meta().size());
             } else if (block != null) {
                 blocks.addUnwanted(block, context.clock().instant());
             }
         } finally {
             lock.unlock();
-        }
-    }
-
-    private void learnSize(Segment segment, LocalBlock block) {
-        if (segment.wireBytes() > 1 << 20) {
-            double seen = (double) block.meta().size() / segment.wireBytes();
-            blockBytesPerWireByte = Math.max(0.01, (blockBytesPerWireByte + seen) / 2);
         }
     }
 

@@ -26,7 +26,12 @@ final class MemoryAccount {
 
     /** Whether it is time to make room. */
     boolean isNearlyFull() {
-        return used.get() >= limit - limit / 4;
+        return isNearlyFullWith(0);
+    }
+
+    /** Whether it would be with so many bytes more. */
+    boolean isNearlyFullWith(long more) {
+        return used.get() + more >= limit - limit / 4;
     }
 
     long limit() {

@@ -1,5 +1,6 @@
 package io.tempo.livestore;
 
+import io.tempo.core.columns.ColumnSizes;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.otlp.OtlpColumnAppender;
@@ -45,11 +46,11 @@ final class Segment {
      */
     final Set<UUID> carriedFrom = new HashSet<>();
 
-    private final SpanColumnsBuilder builder = new SpanColumnsBuilder();
+    private final SpanColumnsBuilder builder;
     private OtlpColumnAppender appender;
     private int appenderLimit;
 
-    private SpanColumns columns = builder.columns();
+    private SpanColumns columns;
     private boolean[] carried = {};
     private int carriedTraces;
     private int carriedSpans;
@@ -71,9 +72,18 @@ final class Segment {
     final Retry retry = new Retry();
 
     Segment(UUID blockId, Instant created, SegmentLog log) {
+        this(blockId, created, log, new SpanColumnsBuilder());
+    }
+
+    /**
+     * @param builder an empty one
+     */
+    Segment(UUID blockId, Instant created, SegmentLog log, SpanColumnsBuilder builder) {
         this.blockId = blockId;
         this.created = created;
         this.log = log;
+        this.builder = builder;
+        this.columns = builder.columns();
     }
 
     /**
@@ -127,6 +137,11 @@ final class Segment {
     /** Heap bytes of the columns. */
     long memoryBytes() {
         return builder.memoryBytes();
+    }
+
+    /** How much of the columns is in use. */
+    ColumnSizes sizes() {
+        return builder.sizes();
     }
 
     /** Bytes of the requests. */

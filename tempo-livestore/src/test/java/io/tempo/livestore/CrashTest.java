@@ -446,7 +446,7 @@ class CrashTest {
         }
         assertThat(logs(kit)).hasSize(12);
         kit.localFault = (operation, key) -> {};
-        kit.settings = kit.settings(1 << 20, 0, 1_500_000);
+        kit.settings = kit.settings(1 << 20, 0, 300_000);
         kit.restart();
         assertThat(kit.store.stop(LiveStoreKit.LONG)).as("some logs wait").isFalse();
         kit.start();

@@ -1,5 +1,6 @@
 package io.tempo.core.columns;
 
+import io.tempo.core.model.ByteRanges;
 import io.tempo.core.model.SeededHash;
 
 import java.util.Arrays;
@@ -36,10 +37,15 @@ public final class ByteDictionary {
 
     /** A dictionary that holds the empty string, with room for about {@code expected} strings. */
     public ByteDictionary(int expected) {
+        this(expected, expected * 16);
+    }
+
+    /** Likewise, for strings that have about {@code expectedBytes} together. */
+    ByteDictionary(int expected, int expectedBytes) {
         int capacity = Integer.highestOneBit(Math.max(16, expected) * 2 - 1) * 2;
         table = new long[capacity];
         mask = capacity - 1;
-        bytes = new byte[Math.max(256, expected * 16)];
+        bytes = new byte[Math.max(256, expectedBytes)];
         offsets = new int[Math.max(16, expected) + 1];
         intern(bytes, 0, 0);
     }
@@ -82,8 +88,7 @@ public final class ByteDictionary {
                 int id = (int) entry - 1;
                 int from = offsets[id];
                 if (offsets[id + 1] - from == length
-                        && Arrays.equals(
-                                bytes, from, from + length, source, offset, offset + length)) {
+                        && ByteRanges.equal(bytes, from, source, offset, length)) {
                     return id;
                 }
             }
@@ -109,8 +114,7 @@ public final class ByteDictionary {
                 int id = (int) entry - 1;
                 int from = offsets[id];
                 if (offsets[id + 1] - from == length
-                        && Arrays.equals(
-                                bytes, from, from + length, source, offset, offset + length)) {
+                        && ByteRanges.equal(bytes, from, source, offset, length)) {
                     return id;
                 }
             }

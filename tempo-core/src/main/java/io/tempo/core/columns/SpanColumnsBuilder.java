@@ -24,8 +24,8 @@ public final class SpanColumnsBuilder {
         's', 'e', 'r', 'v', 'i', 'c', 'e', '.', 'n', 'a', 'm', 'e'
     };
 
-    final ByteDictionary dictionary = new ByteDictionary(4096);
-    private final int serviceNameKey = dictionary.intern(SERVICE_NAME);
+    final ByteDictionary dictionary;
+    private final int serviceNameKey;
 
     long[] elements = new long[16];
     int elementCount;
@@ -48,26 +48,26 @@ public final class SpanColumnsBuilder {
     int[] scopeVersion = new int[16];
     int[] scopeDroppedAttributes = new int[16];
 
-    final Attributes spanAttributes = new Attributes(1024);
-    int[] spanTrace = new int[1024];
-    int[] spanResource = new int[1024];
-    int[] spanScope = new int[1024];
-    long[] spanId = new long[1024];
-    byte[] spanIdLength = new byte[1024];
-    long[] spanParentId = new long[1024];
-    byte[] spanParentIdLength = new byte[1024];
-    int[] spanName = new int[1024];
-    int[] spanKind = new int[1024];
-    int[] spanTraceState = new int[1024];
-    long[] spanStartNanos = new long[1024];
-    long[] spanDurationNanos = new long[1024];
-    int[] spanStatusCode = new int[1024];
-    int[] spanStatusMessage = new int[1024];
-    int[] spanDroppedAttributes = new int[1024];
-    int[] spanDroppedEvents = new int[1024];
-    int[] spanDroppedLinks = new int[1024];
-    int[] spanEventStart = new int[1025];
-    int[] spanLinkStart = new int[1025];
+    final Attributes spanAttributes;
+    int[] spanTrace = {};
+    int[] spanResource = {};
+    int[] spanScope = {};
+    long[] spanId = {};
+    byte[] spanIdLength = {};
+    long[] spanParentId = {};
+    byte[] spanParentIdLength = {};
+    int[] spanName = {};
+    int[] spanKind = {};
+    int[] spanTraceState = {};
+    long[] spanStartNanos = {};
+    long[] spanDurationNanos = {};
+    int[] spanStatusCode = {};
+    int[] spanStatusMessage = {};
+    int[] spanDroppedAttributes = {};
+    int[] spanDroppedEvents = {};
+    int[] spanDroppedLinks = {};
+    int[] spanEventStart = {};
+    int[] spanLinkStart = {};
 
     final Attributes eventAttributes = new Attributes(16);
     long[] eventTimeSinceStartNanos = new long[16];
@@ -81,6 +81,15 @@ public final class SpanColumnsBuilder {
     int[] linkDroppedAttributes = new int[16];
 
     public SpanColumnsBuilder() {
+        this(ColumnSizes.SMALL);
+    }
+
+    /** A builder that copies no large array until it holds more than this; all above zero. */
+    public SpanColumnsBuilder(ColumnSizes room) {
+        dictionary = new ByteDictionary(room.strings(), room.stringBytes());
+        serviceNameKey = dictionary.intern(SERVICE_NAME);
+        spanAttributes = new Attributes(room.spans(), room.attributes());
+        growSpans(room.spans());
         Arrays.fill(resourceByBytes, -1);
         Arrays.fill(scopeByBytes, -1);
     }
@@ -464,6 +473,16 @@ public final class SpanColumnsBuilder {
         return span;
     }
 
+    /** How much of the large arrays is in use. */
+    public ColumnSizes sizes() {
+        ByteStrings strings = dictionary.strings();
+        return new ColumnSizes(
+                spanCount(),
+                spanAttributes.entries,
+                strings.size(),
+                strings.offset(strings.size()));
+    }
+
     /** Heap bytes held, about. */
     public long memoryBytes() {
         return dictionary.memoryBytes()
@@ -472,7 +491,7 @@ public final class SpanColumnsBuilder {
                 + 8L * elements.length
                 + 16L * traceIdHigh.length
                 + 4L * traceTable.length
-                + 86L * spanTrace.length
+                + ColumnSizes.SPAN_BYTES * spanTrace.length
                 + 16L * eventName.length
                 + 16L * linkTraceId.length
                 + spanAttributes.memoryBytes()
@@ -514,10 +533,14 @@ public final class SpanColumnsBuilder {
         long[] value;
 
         Attributes(int owners) {
+            this(owners, owners * 8);
+        }
+
+        Attributes(int owners, int entries) {
             start = new int[owners + 1];
-            key = new int[owners * 8];
-            type = new byte[owners * 8];
-            value = new long[owners * 8];
+            key = new int[entries];
+            type = new byte[entries];
+            value = new long[entries];
         }
 
         void add(int k, byte t, long v) {
@@ -547,7 +570,7 @@ public final class SpanColumnsBuilder {
         }
 
         long memoryBytes() {
-            return 4L * start.length + 13L * key.length;
+            return 4L * start.length + ColumnSizes.ATTRIBUTE_BYTES * key.length;
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.tempo.core.otlp;
 
 import io.tempo.core.columns.SpanColumnsBuilder;
+import io.tempo.core.model.ByteRanges;
 import io.tempo.core.model.ValueType;
 
 import java.util.Arrays;
@@ -144,8 +145,7 @@ final class AttributeDecoder {
             return internKey(from, length);
         }
         int last = lastOffset[position];
-        if (lastLength[position] == length
-                && Arrays.equals(bytes, from, from + length, bytes, last, last + length)) {
+        if (lastLength[position] == length && ByteRanges.equal(bytes, from, bytes, last, length)) {
             truncated = length > maxBytes;
             return lastKey[position];
         }

@@ -1,5 +1,7 @@
 package io.tempo.core.otlp;
 
+import io.tempo.core.model.ByteRanges;
+
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
@@ -47,7 +49,7 @@ public final class AttributeKeys {
     int find(byte[] bytes, int offset, int length) {
         for (int k = first[length & 63]; k >= 0; k = next[k]) {
             byte[] key = keys[k];
-            if (Arrays.equals(key, 0, key.length, bytes, offset, offset + length)) {
+            if (key.length == length && ByteRanges.equal(key, 0, bytes, offset, length)) {
                 return k;
             }
         }

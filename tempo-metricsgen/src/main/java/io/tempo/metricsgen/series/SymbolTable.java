@@ -1,5 +1,6 @@
 package io.tempo.metricsgen.series;
 
+import io.tempo.core.model.ByteRanges;
 import io.tempo.core.model.SeededHash;
 
 import java.nio.charset.StandardCharsets;
@@ -149,8 +150,7 @@ public final class SymbolTable {
 
     private boolean is(int number, byte[] source, int offset, int length) {
         int from = offsets[number];
-        return lengths[number] == length
-                && Arrays.equals(bytes, from, from + length, source, offset, offset + length);
+        return lengths[number] == length && ByteRanges.equal(bytes, from, source, offset, length);
     }
 
     private int add(byte[] source, int offset, int length, int hash, int slot) {

@@ -1,0 +1,44 @@
+package io.tempo.core.columns;
+
+/**
+ * The lengths of the large arrays of a {@link SpanColumnsBuilder}: what they hold, or what they are
+ * to have room for.
+ *
+ * @param attributes of all spans together
+ * @param strings distinct ones
+ * @param stringBytes of these together
+ */
+public record ColumnSizes(int spans, int attributes, int strings, int stringBytes) {
+
+    /** Room for an ordinary trace. */
+    public static final ColumnSizes SMALL = new ColumnSizes(64, 512, 256, 4096);
+
+    static final long SPAN_BYTES = 86;
+    static final long ATTRIBUTE_BYTES = 13;
+
+    /** An offset, and two to four slots of the hash table. */
+    private static final long STRING_BYTES = 28;
+
+    /** Heap bytes of arrays of these lengths, about. */
+    public long memoryBytes() {
+        return SPAN_BYTES * spans
+                + ATTRIBUTE_BYTES * attributes
+                + STRING_BYTES * strings
+                + stringBytes;
+    }
+
+    /** The same proportions in about so many heap bytes; no length is below {@link #SMALL}. */
+    public ColumnSizes scaledTo(long bytes) {
+        double factor = (double) bytes / Math.max(1, memoryBytes());
+        return new ColumnSizes(
+                scaled(spans, factor, SMALL.spans),
+                scaled(attributes, factor, SMALL.attributes),
+                scaled(strings, factor, SMALL.strings),
+                scaled(stringBytes, factor, SMALL.stringBytes));
+    }
+
+    private static int scaled(int length, double factor, int least) {
+        // Far from where doubling an array overflows.
+        return Math.clamp((long) (length * factor), least, 1 << 28);
+    }
+}

@@ -1,0 +1,64 @@
+package io.tempo.livestore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.columns.ColumnSizes;
+import io.tempo.core.columns.SpanColumnsBuilder;
+import io.tempo.core.otlp.LoadShape;
+import io.tempo.core.otlp.OtlpException;
+import io.tempo.core.otlp.OtlpScanner;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Instant;
+import java.util.UUID;
+
+class HeadSizeTest {
+
+    private static final long HEAD_BYTES = 8 << 20;
+
+    private final HeadSize size = new HeadSize(Long.MAX_VALUE, HEAD_BYTES);
+    private final MemoryAccount memory = new MemoryAccount(4 * HEAD_BYTES);
+    private final LoadShape load = new LoadShape(1);
+    private long requests;
+
+    private Segment begin() {
+        SpanColumnsBuilder columns = new SpanColumnsBuilder(size.takeRoom(memory));
+        return new Segment(UUID.randomUUID(), Instant.EPOCH, null, columns);
+    }
+
+    private void fill(Segment head) throws OtlpException {
+        while (!size.isFull(head)) {
+            byte[] request = load.request(requests++, 1_767_225_600_000_000_000L);
+            head.append(OtlpScanner.scan(request), new int[0], 0, 0, 0, 0);
+        }
+        size.filled(head);
+    }
+
+    @Test
+    void headsOfASteadyLoadNeverCopyTheirColumns() throws OtlpException {
+        fill(begin());
+        fill(begin());
+        Segment head = begin();
+        var empty = head.columns();
+        fill(head);
+        assertThat(head.columns().spanId).isSameAs(empty.spanId);
+        assertThat(head.columns().spanAttributes.value()).isSameAs(empty.spanAttributes.value());
+        assertThat(head.columns().strings.bytes()).isSameAs(empty.strings.bytes());
+        assertThat(head.memoryBytes()).isBetween(HEAD_BYTES / 2, HEAD_BYTES);
+    }
+
+    @Test
+    void aHeadThatWasNotFilledIsFollowedByASmallOne() throws OtlpException {
+        fill(begin());
+        assertThat(size.takeRoom(memory).memoryBytes()).isGreaterThan(HEAD_BYTES / 2);
+        assertThat(size.takeRoom(memory)).isEqualTo(ColumnSizes.SMALL);
+    }
+
+    @Test
+    void noRoomIsTakenAheadWhereMemoryIsShort() throws OtlpException {
+        fill(begin());
+        memory.add(3 * HEAD_BYTES - 1000);
+        assertThat(size.takeRoom(memory)).isEqualTo(ColumnSizes.SMALL);
+    }
+}
