@@ -10,8 +10,8 @@ import java.util.Arrays;
  * One shard of a block's bloom filter, as stored: big-endian 64-bit numbers m (bits), k (bits set
  * per id), length of the bit set, then its words. Immutable; thread-safe.
  *
- * <p>Shards have one size, however few ids they know. One that is almost empty is folded: bit
- * {@code i} of {@code m} becomes bit {@code i mod m/2}, which is where an id's bit falls in a
+ * <p>Tempo's shards have one size, however few ids they know. One that is almost empty is folded:
+ * bit {@code i} of {@code m} becomes bit {@code i mod m/2}, which is where an id's bit falls in a
  * filter of half the size, since a position is a hash modulo the size.
  */
 public final class BloomShard {
@@ -97,20 +97,24 @@ public final class BloomShard {
             words[i] = BigEndian.getLong(bytes, HEADER_BYTES + 8 * i);
             set += Long.bitCount(words[i]);
         }
-        int count = words.length;
-        if (bits % Long.SIZE == 0) {
-            while (count % 2 == 0 && count / 2L * Long.SIZE >= set * BITS_PER_SET_BIT) {
-                count /= 2;
-                for (int i = 0; i < count; i++) {
-                    words[i] |= words[count + i];
-                }
-            }
+        int count = bits % Long.SIZE == 0 ? foldedWords(words.length, set) : words.length;
+        for (int i = words.length - 1; i >= count; i--) {
+            words[i - count] |= words[i];
         }
         boolean whole = count == words.length;
         return new BloomShard(
                 whole ? words : Arrays.copyOf(words, count),
                 whole ? bits : (long) count * Long.SIZE,
                 hashes);
+    }
+
+    /** How many of its words a shard with so many set bits keeps. */
+    static int foldedWords(int words, long setBits) {
+        int count = words;
+        while (count % 2 == 0 && count / 2L * Long.SIZE >= setBits * BITS_PER_SET_BIT) {
+            count /= 2;
+        }
+        return count;
     }
 
     /** Whether the block may hold the trace; never says no wrongly. */

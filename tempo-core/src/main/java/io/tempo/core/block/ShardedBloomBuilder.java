@@ -53,6 +53,20 @@ public final class ShardedBloomBuilder {
         words = new long[BloomFilter.shards(totalBits, shardSizeBytes)][];
     }
 
+    /**
+     * As the constructor, but a shard that would be almost empty is as small as readers would
+     * {@linkplain BloomShard fold} it.
+     */
+    static ShardedBloomBuilder folded(long traces, double falsePositiveRate, int shardSizeBytes) {
+        ShardedBloomBuilder whole =
+                new ShardedBloomBuilder(traces, falsePositiveRate, shardSizeBytes);
+        if (shardSizeBytes % Long.BYTES != 0) {
+            return whole;
+        }
+        int words = BloomShard.foldedWords(whole.wordCount(), traces * whole.hashes);
+        return new ShardedBloomBuilder(traces, falsePositiveRate, words * Long.BYTES);
+    }
+
     /** Adds a trace id. */
     public void add(TraceId id) {
         int shard = BloomFilter.shardFor(id, words.length);

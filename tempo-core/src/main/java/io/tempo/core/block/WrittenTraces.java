@@ -92,7 +92,8 @@ final class WrittenTraces {
 
     ShardedBloomBuilder bloom(BlockSpec spec) {
         ShardedBloomBuilder bloom =
-                new ShardedBloomBuilder(count(), spec.bloomFalsePositive(), spec.bloomShardBytes());
+                ShardedBloomBuilder.folded(
+                        count(), spec.bloomFalsePositive(), spec.bloomShardBytes());
         for (int c = 0; c < ids.size(); c++) {
             long[] chunk = ids.get(c);
             int n = c == ids.size() - 1 ? inLastChunk : IDS_PER_CHUNK;

@@ -170,4 +170,20 @@ class BloomFilterTest {
         assertThat(none.memoryBytes()).isLessThan(1000);
         assertThat(none.mayContain(new TraceId(1, 2))).isFalse();
     }
+
+    @Test
+    void fewTracesGetASmallShardThatIsAsSelective() throws IOException {
+        ShardedBloomBuilder builder = ShardedBloomBuilder.folded(200, 0.01, 102_400);
+        for (int i = 1; i <= 200; i++) {
+            builder.add(new TraceId(1, i));
+        }
+        assertThat(builder.shards()).isOne();
+        assertThat(builder.shard(0).length).isEqualTo(24 + 1600);
+        BloomShard shard = BloomShard.read(builder.shard(0), "shard");
+        for (int i = 1; i <= 5000; i++) {
+            assertThat(shard.mayContain(new TraceId(1, i))).isEqualTo(i <= 200);
+        }
+        assertThat(ShardedBloomBuilder.folded(50_000, 0.01, 102_400).shard(0).length)
+                .isEqualTo(24 + 102_400);
+    }
 }
