@@ -20,6 +20,14 @@ final class BitPacking {
         return 64 - Long.numberOfLeadingZeros(max);
     }
 
+    /**
+     * The next width at which no number lies in two bytes; widths above 8 stay. zstd codes bytes by
+     * their frequency, and can tell frequent numbers only if they always give the same bytes.
+     */
+    static int aligned(int width) {
+        return width <= 2 || width > 8 ? width : width <= 4 ? 4 : 8;
+    }
+
     /** Bytes that {@code count} numbers take. */
     static long bytes(long count, int width) {
         return (count * width + 7) >>> 3;
@@ -107,97 +115,15 @@ final class BitPacking {
         }
     }
 
-    /** Unpacks into longs; {@code width} from 0 to 64. */
-    static void unpack(byte[] in, int from, int width, long[] out, int at, int count) {
-        if (width == 0) {
-            Arrays.fill(out, at, at + count, 0);
-            return;
+    /** The 64 bits from any bit of an array on; those behind its end are 0. */
+    static long bitsAt(byte[] in, long bit) {
+        int from = (int) (bit >>> 3);
+        int shift = (int) bit & 7;
+        if (from >= in.length - Long.BYTES) {
+            return LittleEndian.getLong(padded(in, from, Long.BYTES), 0) >>> shift;
         }
-        long mask = -1L >>> (64 - width);
-        int last = in.length - width - 16;
-        int p = from;
-        int i = at;
-        int end = at + count;
-        if (width <= 8) {
-            // all eight lie in one long
-            for (; i + GROUP <= end && p <= last; i += GROUP, p += width) {
-                long x = LittleEndian.getLong(in, p);
-                out[i] = x & mask;
-                out[i + 1] = (x >>> width) & mask;
-                out[i + 2] = (x >>> 2 * width) & mask;
-                out[i + 3] = (x >>> 3 * width) & mask;
-                out[i + 4] = (x >>> 4 * width) & mask;
-                out[i + 5] = (x >>> 5 * width) & mask;
-                out[i + 6] = (x >>> 6 * width) & mask;
-                out[i + 7] = (x >>> 7 * width) & mask;
-            }
-        } else if (width <= 15) {
-            // four and four
-            int second = width >>> 1;
-            int shift = (width & 1) << 2;
-            for (; i + GROUP <= end && p <= last; i += GROUP, p += width) {
-                long x = LittleEndian.getLong(in, p);
-                long y = LittleEndian.getLong(in, p + second) >>> shift;
-                out[i] = x & mask;
-                out[i + 1] = (x >>> width) & mask;
-                out[i + 2] = (x >>> 2 * width) & mask;
-                out[i + 3] = (x >>> 3 * width) & mask;
-                out[i + 4] = y & mask;
-                out[i + 5] = (y >>> width) & mask;
-                out[i + 6] = (y >>> 2 * width) & mask;
-                out[i + 7] = (y >>> 3 * width) & mask;
-            }
-        } else if (width <= 28) {
-            // two and two and two and two
-            int second = width >>> 2;
-            int shift2 = (width & 3) << 1;
-            int third = width >>> 1;
-            int shift3 = (width & 1) << 2;
-            int fourth = 3 * width >>> 2;
-            int shift4 = (3 * width & 3) << 1;
-            for (; i + GROUP <= end && p <= last; i += GROUP, p += width) {
-                long x = LittleEndian.getLong(in, p);
-                long y = LittleEndian.getLong(in, p + second) >>> shift2;
-                long z = LittleEndian.getLong(in, p + third) >>> shift3;
-                long u = LittleEndian.getLong(in, p + fourth) >>> shift4;
-                out[i] = x & mask;
-                out[i + 1] = (x >>> width) & mask;
-                out[i + 2] = y & mask;
-                out[i + 3] = (y >>> width) & mask;
-                out[i + 4] = z & mask;
-                out[i + 5] = (z >>> width) & mask;
-                out[i + 6] = u & mask;
-                out[i + 7] = (u >>> width) & mask;
-            }
-        } else if (width <= 57) {
-            for (; i + GROUP <= end && p <= last; i += GROUP, p += width) {
-                for (int k = 0; k < GROUP; k++) {
-                    int bit = k * width;
-                    out[i + k] = (LittleEndian.getLong(in, p + (bit >>> 3)) >>> (bit & 7)) & mask;
-                }
-            }
-        } else {
-            for (; i + GROUP <= end && p <= last; i += GROUP, p += width) {
-                for (int k = 0; k < GROUP; k++) {
-                    out[i + k] = wide(in, p, k * width) & mask;
-                }
-            }
-        }
-        long[] group = i < end ? new long[GROUP] : null;
-        for (; i < end; i += GROUP, p += width) {
-            byte[] padded = padded(in, p, width);
-            for (int k = 0; k < GROUP; k++) {
-                group[k] = wide(padded, 0, k * width) & mask;
-            }
-            System.arraycopy(group, 0, out, i, Math.min(GROUP, end - i));
-        }
-    }
-
-    /** Up to 64 bits that may begin anywhere in a byte, so that they lie in nine. */
-    private static long wide(byte[] in, int from, int bit) {
-        int p = from + (bit >>> 3);
-        int shift = bit & 7;
-        return (LittleEndian.getLong(in, p) >>> shift) | ((long) in[p + 8] << 1 << (63 - shift));
+        return (LittleEndian.getLong(in, from) >>> shift)
+                | ((long) in[from + Long.BYTES] << 1 << (63 - shift));
     }
 
     /** The bytes of a group near the end of the array, with room to read on behind them. */

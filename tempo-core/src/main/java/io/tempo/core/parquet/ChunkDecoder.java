@@ -468,7 +468,7 @@ final class ChunkDecoder {
     private void decodeNumbers(Encoding encoding, ByteSource in, int count)
             throws MalformedException {
         switch (encoding) {
-            case PLAIN -> plain(type, in, numbers, values, count);
+            case PLAIN -> plain(type, in, 0, numbers, values, count);
             case DELTA_BINARY_PACKED -> {
                 if (count == 0) {
                     return;
@@ -550,22 +550,23 @@ final class ChunkDecoder {
         }
     }
 
-    static void plain(PhysicalType type, ByteSource in, long[] out, int at, int count)
+    /** Decodes {@code count} PLAIN numbers that follow {@code skipped} others. */
+    static void plain(PhysicalType type, ByteSource in, int skipped, long[] out, int at, int count)
             throws MalformedException {
+        in.require(BitPacking.bytes((long) skipped + count, bits(type)));
         switch (type) {
             case BOOLEAN -> {
-                in.require(BitPacking.bytes(count, 1));
-                BitPacking.unpack(in.bytes, in.at, 1, out, at, count);
+                for (int i = 0, bit = skipped; i < count; i++, bit++) {
+                    out[at + i] = in.bytes[in.at + (bit >>> 3)] >>> (bit & 7) & 1;
+                }
             }
             case INT32 -> {
-                in.require(4L * count);
-                for (int i = 0, p = in.at; i < count; i++, p += 4) {
+                for (int i = 0, p = in.at + 4 * skipped; i < count; i++, p += 4) {
                     out[at + i] = LittleEndian.getInt(in.bytes, p);
                 }
             }
             case INT64, DOUBLE -> {
-                in.require(8L * count);
-                for (int i = 0, p = in.at; i < count; i++, p += 8) {
+                for (int i = 0, p = in.at + 8 * skipped; i < count; i++, p += 8) {
                     out[at + i] = LittleEndian.getLong(in.bytes, p);
                 }
             }
@@ -592,7 +593,7 @@ final class ChunkDecoder {
                 case INT32, INT64, DOUBLE, BOOLEAN -> {
                     in.require(BitPacking.bytes(count, bits(chunk.leaf().type())));
                     long[] numbers = new long[count];
-                    plain(chunk.leaf().type(), in, numbers, 0, count);
+                    plain(chunk.leaf().type(), in, 0, numbers, 0, count);
                     return new Dictionary(null, numbers);
                 }
             }
@@ -602,7 +603,8 @@ final class ChunkDecoder {
         throw new AssertionError(chunk.leaf().type());
     }
 
-    private static int bits(PhysicalType type) {
+    /** Bits of a number. */
+    static int bits(PhysicalType type) {
         return switch (type) {
             case BOOLEAN -> 1;
             case INT32 -> 32;

@@ -38,6 +38,17 @@ record ChunkMeta(
         int offsetIndexLength,
         long bloom) {
 
+    /** Chunks are looked up for every page that is read; a footer has one object for each. */
+    @Override
+    public int hashCode() {
+        return Long.hashCode(start);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return this == other;
+    }
+
     ParquetException damaged(long pageOffset, MalformedException cause) {
         return new ParquetException(
                 "%s, page at offset %d: %s".formatted(place(), pageOffset, cause.getMessage()),

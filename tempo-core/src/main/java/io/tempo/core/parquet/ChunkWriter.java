@@ -31,6 +31,9 @@ final class ChunkWriter implements AutoCloseable {
     private static final int MIN_PAGE_ENTRIES = 1 << 10;
     private static final int MAX_PAGE_ENTRIES = 1 << 13;
 
+    /** Of a chunk without values, which look-ups skip: levels pack better in large pages. */
+    private static final int EMPTY_PAGE_ENTRIES = 1 << 17;
+
     /** From how many bytes of strings on pages are cut by their bytes as well. */
     private static final int LARGE_STRINGS = 1 << 22;
 
@@ -38,6 +41,12 @@ final class ChunkWriter implements AutoCloseable {
     static final int LARGE_DICTIONARY = 1 << 19;
 
     private static final int LEAST_REPETITIONS = 4;
+
+    /**
+     * Strings without a dictionary are checked, hashed, compared and encoded. Up to so many bytes
+     * of them are first copied into their order, so that only one pass misses the caches.
+     */
+    private static final int MOST_GATHERED = 1 << 24;
 
     /**
      * A chunk that was written.
@@ -80,30 +89,34 @@ final class ChunkWriter implements AutoCloseable {
     Chunk write(
             Leaf leaf,
             ColumnOptions wanted,
-            LeafData data,
+            LeafData given,
             boolean distinct,
             int rows,
             long position)
             throws IOException {
         ColumnOptions options = wanted;
-        SplitBlockBloom bloom = null;
+        LeafData data = given;
+        int mostDistinct = data.valueCount();
         boolean mapped = wanted.encoding() == Encoding.DICTIONARY && distinct;
         if (mapped) {
             dictionary.map(data.ids(), data.valueCount(), data.strings().size());
+            if (isTooLarge(dictionary, data)) {
+                mostDistinct = dictionary.size();
+                dictionary.clear();
+                mapped = false;
+                if (data.stringBytes(0, data.valueCount()) <= MOST_GATHERED) {
+                    data = data.gathered();
+                }
+            }
         }
         if (leaf.annotation() == Annotation.STRING && !isValid(data, mapped)) {
             dictionary.clear();
             return write(leaf, wanted, TextCheck.repaired(data), distinct, rows, position);
         }
-        if (wanted.encoding() == Encoding.DICTIONARY && !distinct) {
-            bloom = bloom(data);
+        SplitBlockBloom bloom = null;
+        if (wanted.encoding() == Encoding.DICTIONARY && !mapped) {
+            bloom = bloom(data, mostDistinct);
             options = wanted.withEncoding(Encoding.DELTA_LENGTH_BYTE_ARRAY);
-        } else if (mapped) {
-            if (isTooLarge(dictionary, data)) {
-                bloom = bloom(dictionary, data);
-                dictionary.clear();
-                options = wanted.withEncoding(Encoding.DELTA_LENGTH_BYTE_ARRAY);
-            }
         }
         if (leaf.type() == PhysicalType.INT64
                 && wanted.codec() == Codec.ZSTD
@@ -189,23 +202,14 @@ final class ChunkWriter implements AutoCloseable {
             return false;
         }
         long bytes = 0;
-        for (int i = 0; i < dictionary.size(); i++) {
+        for (int i = 0; i < dictionary.size() && bytes <= LARGE_DICTIONARY; i++) {
             bytes += data.strings().length(dictionary.used()[i]);
         }
         return bytes > LARGE_DICTIONARY;
     }
 
-    private static SplitBlockBloom bloom(LocalDictionary dictionary, LeafData data) {
-        SplitBlockBloom bloom = new SplitBlockBloom(dictionary.size());
-        for (int i = 0; i < dictionary.size(); i++) {
-            int id = dictionary.used()[i];
-            bloom.add(data.strings().bytes(), data.strings().offset(id), data.strings().length(id));
-        }
-        return bloom;
-    }
-
-    private static SplitBlockBloom bloom(LeafData data) {
-        SplitBlockBloom bloom = new SplitBlockBloom(data.valueCount());
+    private static SplitBlockBloom bloom(LeafData data, int mostDistinct) {
+        SplitBlockBloom bloom = new SplitBlockBloom(mostDistinct);
         ByteStrings strings = data.strings();
         for (int i = 0; i < data.valueCount(); i++) {
             int id = data.id(i);
@@ -216,7 +220,10 @@ final class ChunkWriter implements AutoCloseable {
     }
 
     private PageCuts cuts(Leaf leaf, ColumnOptions options, LeafData data) {
-        double present = data.entries() == 0 ? 0 : (double) data.valueCount() / data.entries();
+        if (data.valueCount() == 0) {
+            return pages.levels().cuts(data.repetition(), data.entries(), EMPTY_PAGE_ENTRIES);
+        }
+        double present = (double) data.valueCount() / data.entries();
         int strings = 0;
         double valueBytes =
                 switch (options.encoding()) {
@@ -230,9 +237,7 @@ final class ChunkWriter implements AutoCloseable {
                                 case BYTE_ARRAY -> {
                                     long bytes = data.stringBytes(0, data.valueCount());
                                     strings = (int) Math.min(bytes, Integer.MAX_VALUE);
-                                    yield data.valueCount() == 0
-                                            ? 0
-                                            : (double) bytes / data.valueCount() + 1;
+                                    yield (double) bytes / data.valueCount() + 1;
                                 }
                             };
                 };

@@ -11,6 +11,9 @@ final class Compressor implements AutoCloseable {
     /** The level that costs about as much as snappy and packs far better. */
     private static final int ZSTD_LEVEL = 1;
 
+    /** For bytes that are compressed once and stored many times. */
+    private static final int THOROUGH_ZSTD_LEVEL = 6;
+
     private SnappyJavaCompressor snappy;
     private ZstdCompressCtx zstd;
 
@@ -26,15 +29,23 @@ final class Compressor implements AutoCloseable {
                 out.reserve(most);
                 out.size += snappy.compress(from, offset, length, out.bytes, out.size, most);
             }
-            case ZSTD -> {
-                if (zstd == null) {
-                    zstd = new ZstdCompressCtx().setLevel(ZSTD_LEVEL);
-                }
-                int most = Math.toIntExact(Zstd.compressBound(length));
-                out.reserve(most);
-                out.size += zstd.compressByteArray(out.bytes, out.size, most, from, offset, length);
-            }
+            case ZSTD -> zstd(ZSTD_LEVEL, from, offset, length, out);
         }
+    }
+
+    /** Appends a frame of zstd that takes several times as long, and is up to a tenth smaller. */
+    void compressThoroughly(byte[] from, int offset, int length, ByteSink out) {
+        zstd(THOROUGH_ZSTD_LEVEL, from, offset, length, out);
+    }
+
+    private void zstd(int level, byte[] from, int offset, int length, ByteSink out) {
+        if (zstd == null) {
+            zstd = new ZstdCompressCtx();
+        }
+        zstd.setLevel(level);
+        int most = Math.toIntExact(Zstd.compressBound(length));
+        out.reserve(most);
+        out.size += zstd.compressByteArray(out.bytes, out.size, most, from, offset, length);
     }
 
     @Override

@@ -13,41 +13,51 @@ final class DeltaEncoder {
 
     private final long[] deltas = new long[BLOCK];
 
-    /** Encodes {@code numbers[from..to)} as INT64. */
-    void encodeLongs(long[] numbers, int from, int to, ByteSink out) {
-        header(to - from, from < to ? numbers[from] : 0, out);
+    /** Of the differences of the block at hand. */
+    private long least;
+
+    private long most;
+
+    /**
+     * Encodes {@code numbers[from..to)}.
+     *
+     * @param bits of the type: 32 or 64
+     * @param aligned whether small differences get a width that is {@linkplain BitPacking#aligned
+     *     aligned}, and the same base in block after block. Readers add the base, whether or not a
+     *     difference is as small
+     */
+    void encode(long[] numbers, int from, int to, int bits, boolean aligned, ByteSink out) {
+        int unused = Long.SIZE - bits;
+        header(to - from, from < to ? numbers[from] << unused >> unused : 0, out);
+        int sharedWidth = 0;
         for (int i = from + 1; i < to; i += BLOCK) {
             int n = Math.min(BLOCK, to - i);
-            long least = Long.MAX_VALUE;
-            for (int k = 0; k < n; k++) {
-                long delta = numbers[i + k] - numbers[i + k - 1];
-                deltas[k] = delta;
-                least = Math.min(least, delta);
+            differences(numbers, i, n, unused);
+            if (least == most) {
+                out.putZigzag(least);
+                out.putInt(0); // the widths
+            } else if (aligned && least >= Byte.MIN_VALUE && most <= Byte.MAX_VALUE) {
+                int signed = 1 + BitPacking.width(Math.max(most, ~least));
+                sharedWidth = Math.max(sharedWidth, BitPacking.aligned(signed));
+                block(n, -1L << sharedWidth - 1, sharedWidth, out);
+            } else {
+                block(n, least, 0, out);
             }
-            for (int k = 0; k < n; k++) {
-                deltas[k] -= least;
-            }
-            block(n, least, out);
         }
     }
 
-    /** Encodes {@code numbers[from..to)}, cut to 32 bits, as INT32. */
-    void encodeInts(long[] numbers, int from, int to, ByteSink out) {
-        header(to - from, from < to ? (int) numbers[from] : 0, out);
-        for (int i = from + 1; i < to; i += BLOCK) {
-            int n = Math.min(BLOCK, to - i);
-            int least = Integer.MAX_VALUE;
-            for (int k = 0; k < n; k++) {
-                int delta = (int) numbers[i + k] - (int) numbers[i + k - 1];
-                deltas[k] = delta;
-                least = Math.min(least, delta);
-            }
-            for (int k = 0; k < n; k++) {
-                // differences of 32-bit numbers wrap around in 32 bits, and so does this one
-                deltas[k] = (deltas[k] - least) & 0xFFFFFFFFL;
-            }
-            block(n, least, out);
+    /** Differences wrap around in the bits of their type. */
+    private void differences(long[] numbers, int from, int n, int unusedBits) {
+        long min = Long.MAX_VALUE;
+        long max = Long.MIN_VALUE;
+        for (int k = 0; k < n; k++) {
+            long delta = numbers[from + k] - numbers[from + k - 1] << unusedBits >> unusedBits;
+            deltas[k] = delta;
+            min = Math.min(min, delta);
+            max = Math.max(max, delta);
         }
+        least = min;
+        most = max;
     }
 
     private static void header(int count, long first, ByteSink out) {
@@ -57,8 +67,8 @@ final class DeltaEncoder {
         out.putZigzag(first);
     }
 
-    private void block(int n, long least, ByteSink out) {
-        out.putZigzag(least);
+    private void block(int n, long base, int leastWidth, ByteSink out) {
+        out.putZigzag(base);
         out.reserve(MINIBLOCKS);
         int widths = out.size;
         out.size += MINIBLOCKS;
@@ -71,9 +81,10 @@ final class DeltaEncoder {
             }
             long all = 0;
             for (int k = start; k < start + count; k++) {
+                deltas[k] -= base;
                 all |= deltas[k];
             }
-            int width = BitPacking.width(all);
+            int width = Math.max(leastWidth, BitPacking.width(all));
             out.bytes[widths + m] = (byte) width;
             if (width > 0) {
                 for (int k = start + count; k < start + MINIBLOCK; k++) {

@@ -150,7 +150,7 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
     private static ChunkMeta chunk(
             int rowGroup, Leaf leaf, int rows, ColumnChunk column, long footerStart)
             throws MalformedException {
-        String place = "row group %d, column %s: ".formatted(rowGroup, leaf.path());
+        String place = "row group " + rowGroup + ", column " + leaf.path() + ": ";
         ColumnMetaData metadata = column.getMeta_data();
         if (metadata == null || column.isSetFile_path()) {
             throw new MalformedException(place + "its metadata or data are in another place");

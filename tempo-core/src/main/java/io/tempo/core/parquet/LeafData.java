@@ -43,4 +43,19 @@ public record LeafData(
         }
         return bytes;
     }
+
+    /** The same with a copy of each value's string, in their order and without ids. */
+    LeafData gathered() {
+        int[] offsets = new int[valueCount + 1];
+        for (int i = 0; i < valueCount; i++) {
+            offsets[i + 1] = offsets[i] + strings.length(ids[i]);
+        }
+        byte[] bytes = new byte[offsets[valueCount]];
+        for (int i = 0; i < valueCount; i++) {
+            int length = offsets[i + 1] - offsets[i];
+            System.arraycopy(strings.bytes(), strings.offset(ids[i]), bytes, offsets[i], length);
+        }
+        ByteStrings copies = new ByteStrings(bytes, offsets, valueCount);
+        return new LeafData(entries, repetition, definition, valueCount, null, copies, null);
+    }
 }

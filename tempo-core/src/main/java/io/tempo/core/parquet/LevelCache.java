@@ -13,6 +13,9 @@ final class LevelCache {
     /** Levels take less than this where they hardly change: too little for a part of their own. */
     private static final int SMALL = 128;
 
+    /** Levels of so many bytes are mostly those that all leaves without values share. */
+    private static final int SHARED = 1 << 13;
+
     /** Records compare arrays by identity. */
     private record LevelKey(byte[] levels, int from, int to, int width) {}
 
@@ -74,7 +77,11 @@ final class LevelCache {
             sink.clear();
             page.writePrefixed(sink);
             frame.clear();
-            compressor.compress(Codec.ZSTD, sink.bytes, 0, sink.size, frame);
+            if (sink.size >= SHARED) {
+                compressor.compressThoroughly(sink.bytes, 0, sink.size, frame);
+            } else {
+                compressor.compress(Codec.ZSTD, sink.bytes, 0, sink.size, frame);
+            }
             page.compressed = frame.toArray();
         }
         return page.compressed;

@@ -14,10 +14,7 @@ final class Levels {
         int count = 0;
         int i = from;
         for (; i + 8 <= to; i += 8) {
-            long x = LittleEndian.getLong(levels, i) ^ same;
-            // a byte of the sum keeps its highest bit clear only if the byte of x is zero
-            long nonZero = (x & LOW_BITS) + LOW_BITS | x | LOW_BITS;
-            count += Long.bitCount(~nonZero);
+            count += zeroBytes(LittleEndian.getLong(levels, i) ^ same);
         }
         for (; i < to; i++) {
             if (levels[i] == level) {
@@ -25,6 +22,11 @@ final class Levels {
             }
         }
         return count;
+    }
+
+    private static int zeroBytes(long x) {
+        // a byte of the sum keeps its highest bit clear only if the byte of x is zero
+        return Long.bitCount(~((x & LOW_BITS) + LOW_BITS | x | LOW_BITS));
     }
 
     /**
@@ -59,6 +61,13 @@ final class Levels {
     static int position(byte[] repetition, int from, int rows) {
         int left = rows;
         int i = from;
+        for (; i + 8 <= repetition.length; i += 8) {
+            int begun = zeroBytes(LittleEndian.getLong(repetition, i));
+            if (begun > left) {
+                break;
+            }
+            left -= begun;
+        }
         while (i < repetition.length) {
             if (repetition[i] == 0 && left-- == 0) {
                 return i;

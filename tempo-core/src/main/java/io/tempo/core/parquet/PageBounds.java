@@ -124,7 +124,10 @@ final class PageBounds {
         present = true;
         if (dictionary == null) {
             for (int i = from + 1; i < to; i++) {
-                widen(data.id(i));
+                int id = data.id(i);
+                if (id != minId) {
+                    widen(id);
+                }
             }
             return;
         }

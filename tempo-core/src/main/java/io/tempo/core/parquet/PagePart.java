@@ -4,6 +4,8 @@ import io.tempo.core.columns.ByteStrings;
 
 import org.apache.parquet.format.Encoding;
 
+import java.util.Arrays;
+
 /**
  * Decodes some rows of a single page, and no values but theirs: a trace has a few rows in a page of
  * each of some sixty columns.
@@ -12,20 +14,18 @@ final class PagePart {
 
     private PagePart() {}
 
-    /** Whether values of the page can be decoded without those before them. */
+    /** Whether values of the page can be decoded without keeping those before them. */
     static boolean isPossible(Leaf leaf, Page page) {
         if (leaf.annotation() == Annotation.UINT32) {
             return false;
         }
-        return isDictionary(page) || (page.encoding() == Encoding.PLAIN && width(leaf.type()) > 0);
-    }
-
-    /** Bytes of a value in PLAIN; 0 if there is no such number. */
-    private static int width(PhysicalType type) {
-        return switch (type) {
-            case INT32 -> 4;
-            case INT64, DOUBLE -> 8;
-            case BOOLEAN, BYTE_ARRAY -> 0;
+        PhysicalType type = leaf.type();
+        return switch (page.encoding()) {
+            case RLE_DICTIONARY, PLAIN_DICTIONARY -> true;
+            case PLAIN -> type != PhysicalType.BYTE_ARRAY;
+            case DELTA_BINARY_PACKED -> type == PhysicalType.INT32 || type == PhysicalType.INT64;
+            case DELTA_LENGTH_BYTE_ARRAY -> type == PhysicalType.BYTE_ARRAY;
+            case RLE, BIT_PACKED, DELTA_BYTE_ARRAY, BYTE_STREAM_SPLIT -> false;
         };
     }
 
@@ -108,17 +108,22 @@ final class PagePart {
         int[] ids = null;
         long[] numbers = null;
         ByteStrings strings = null;
-        if (leaf.type() == PhysicalType.BYTE_ARRAY) {
-            ids = ids(body.values().decompressed(), firstValue, endValue, dictionary);
+        ByteSource in = body.values().decompressed();
+        if (page.encoding() == Encoding.DELTA_LENGTH_BYTE_ARRAY) {
+            strings = strings(in, firstValue, endValue);
+            ids = new int[values];
+            Arrays.setAll(ids, i -> i);
+        } else if (leaf.type() == PhysicalType.BYTE_ARRAY) {
+            ids = ids(in, firstValue, endValue, dictionary);
             strings = dictionary.strings() == null ? ByteStrings.EMPTY : dictionary.strings();
         } else if (isDictionary(page)) {
-            int[] places = ids(body.values().decompressed(), firstValue, endValue, dictionary);
+            int[] places = ids(in, firstValue, endValue, dictionary);
             numbers = new long[values];
             for (int i = 0; i < values; i++) {
                 numbers[i] = dictionary.numbers()[places[i]];
             }
         } else {
-            numbers = numbers(leaf.type(), body.values().decompressed(), firstValue, endValue);
+            numbers = numbers(leaf.type(), page.encoding(), in, firstValue, endValue);
         }
         return new LeafData(end - first, repetition, definition, values, ids, strings, numbers);
     }
@@ -133,12 +138,31 @@ final class PagePart {
         return ids;
     }
 
-    private static long[] numbers(PhysicalType type, ByteSource in, int from, int to)
+    private static long[] numbers(
+            PhysicalType type, Encoding encoding, ByteSource in, int from, int to)
             throws MalformedException {
-        in.require((long) to * width(type));
-        in.at += from * width(type);
         long[] numbers = new long[to - from];
-        ChunkDecoder.plain(type, in, numbers, 0, numbers.length);
+        if (encoding == Encoding.PLAIN) {
+            ChunkDecoder.plain(type, in, from, numbers, 0, numbers.length);
+        } else {
+            DeltaDecoder deltas = new DeltaDecoder(in, ChunkDecoder.bits(type));
+            deltas.skip(from);
+            deltas.read(numbers, 0, numbers.length);
+        }
         return numbers;
+    }
+
+    /** Of DELTA_LENGTH_BYTE_ARRAY: all lengths, then all bytes. */
+    private static ByteStrings strings(ByteSource in, int from, int to) throws MalformedException {
+        long[] lengths = new long[to - from];
+        DeltaDecoder deltas = new DeltaDecoder(in, Integer.SIZE);
+        long before = deltas.skip(from);
+        deltas.read(lengths, 0, lengths.length);
+        deltas.finish();
+        in.require(before);
+        in.at += (int) before;
+        StringsBuilder strings = new StringsBuilder(ByteStrings.EMPTY, lengths.length);
+        strings.joined(in, lengths, lengths.length);
+        return strings.build();
     }
 }

@@ -27,6 +27,9 @@ final class PageWriter implements AutoCloseable {
      */
     static final int PAGE_BYTES = 1 << 14;
 
+    /** From so many bytes on, strings and their lengths each get the codes that suit them. */
+    private static final int LEAST_STRINGS_APART = 1 << 12;
+
     private static final int TRIED_NUMBERS = 1 << 9;
 
     /**
@@ -84,7 +87,7 @@ final class PageWriter implements AutoCloseable {
     boolean arePlainSmaller(LeafData numbers) {
         int count = Math.min(numbers.valueCount(), TRIED_NUMBERS);
         plain.clear();
-        encoder.delta(PhysicalType.INT64, numbers.numbers(), 0, count, plain);
+        encoder.delta(PhysicalType.INT64, numbers.numbers(), 0, count, Codec.ZSTD, plain);
         int delta = Math.min(plain.size, compressedSize());
         plain.clear();
         encoder.plain(PhysicalType.INT64, numbers.numbers(), 0, count, plain);
@@ -181,9 +184,13 @@ final class PageWriter implements AutoCloseable {
             LevelCache.Page repetition, LevelCache.Page definition, int entries, int value, int end)
             throws IOException {
         int apart = addLevels(repetition) + addLevels(definition);
-        encode(value, end);
-        if (plain.size > 0 || packed.size == 0) {
-            compress();
+        int stringBytes = encode(value, end);
+        if (options.codec() == Codec.ZSTD && stringBytes >= LEAST_STRINGS_APART) {
+            int lengths = plain.size - stringBytes;
+            compressor.compress(Codec.ZSTD, plain.bytes, 0, lengths, packed);
+            compress(lengths);
+        } else if (plain.size > 0 || packed.size == 0) {
+            compress(0);
         }
         write(
                 new PageHeader(PageType.DATA_PAGE, apart + plain.size, packed.size)
@@ -214,13 +221,15 @@ final class PageWriter implements AutoCloseable {
         return 0;
     }
 
-    private void compress() {
+    /** Compresses {@link #plain} from a place on. */
+    private void compress(int from) {
+        int length = plain.size - from;
         if (options.codec() != Codec.ZSTD || trials.isWorthwhile()) {
             int before = packed.size;
-            compressor.compress(options.codec(), plain.bytes, 0, plain.size, packed);
-            trials.add(plain.size, packed.size - before);
+            compressor.compress(options.codec(), plain.bytes, from, length, packed);
+            trials.add(length, packed.size - before);
         } else {
-            ZstdFrame.writeStored(plain.bytes, 0, plain.size, packed);
+            ZstdFrame.writeStored(plain.bytes, from, length, packed);
         }
     }
 
@@ -263,13 +272,19 @@ final class PageWriter implements AutoCloseable {
                                         .setIs_compressed(compressed)));
     }
 
-    /** Appends the values {@code [from, to)} to {@link #plain}. */
-    private void encode(int from, int to) {
+    /**
+     * Appends the values {@code [from, to)} to {@link #plain}.
+     *
+     * @return how many bytes at the end are strings without their lengths
+     */
+    private int encode(int from, int to) {
         switch (options.encoding()) {
-            case DICTIONARY -> encoder.ids(ids, from, to, plain);
-            case DELTA_LENGTH_BYTE_ARRAY ->
-                    encoder.deltaLengths(data.strings(), ids, from, to, plain);
-            case DELTA_BINARY_PACKED -> encoder.delta(leaf.type(), data.numbers(), from, to, plain);
+            case DICTIONARY -> encoder.ids(ids, from, to, options.codec(), plain);
+            case DELTA_LENGTH_BYTE_ARRAY -> {
+                return encoder.deltaLengths(data.strings(), ids, from, to, options.codec(), plain);
+            }
+            case DELTA_BINARY_PACKED ->
+                    encoder.delta(leaf.type(), data.numbers(), from, to, options.codec(), plain);
             case PLAIN -> {
                 if (leaf.type() == PhysicalType.BYTE_ARRAY) {
                     encoder.plain(data.strings(), ids, from, to, plain);
@@ -278,6 +293,7 @@ final class PageWriter implements AutoCloseable {
                 }
             }
         }
+        return 0;
     }
 
     /** Writes a header and what is in {@link #packed}. */

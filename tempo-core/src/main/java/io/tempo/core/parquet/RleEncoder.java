@@ -2,8 +2,7 @@ package io.tempo.core.parquet;
 
 /**
  * Writes the RLE/bit-packed hybrid (Encodings.md, "RLE"): repeated numbers as a run, the rest
- * bit-packed in groups of eight. One pass; a fraction of a nanosecond a number in long runs, about
- * one otherwise.
+ * bit-packed in groups of eight. One pass, which looks for runs only where a group begins.
  */
 final class RleEncoder {
 
@@ -11,9 +10,12 @@ final class RleEncoder {
 
     private RleEncoder() {}
 
-    /** From how many equal numbers on a run is smaller than bit-packing, its headers included. */
+    /**
+     * From how many equal numbers on a run is written. Shorter ones would save a few bytes here and
+     * cost more after compression, whose codes and matches their headers disturb.
+     */
     private static int worthwhileRun(int width) {
-        return Math.max(8, 32 / width & ~7);
+        return Math.max(8, 192 / width & ~7);
     }
 
     /**
@@ -25,14 +27,15 @@ final class RleEncoder {
         int i = from;
         while (i < to) {
             int end = runEnd(levels, i, to);
-            int start = literal + (i - literal + 7 & ~7);
-            if (end - start >= worthwhile) {
-                packed(levels, literal, start, width, out);
-                out.putVarint((long) (end - start) << 1);
+            if (end - i >= worthwhile || end - i == to - literal) {
+                packed(levels, literal, i, width, out);
+                out.putVarint((long) (end - i) << 1);
                 out.write(levels[i]);
                 literal = end;
+                i = end;
+            } else {
+                i += end - i + 7 & ~7;
             }
-            i = end;
         }
         packed(levels, literal, to, width, out);
     }
@@ -78,16 +81,17 @@ final class RleEncoder {
             while (end < to && ids[end] == id) {
                 end++;
             }
-            int start = literal + (i - literal + 7 & ~7);
-            if (end - start >= worthwhile) {
-                packed(ids, literal, start, width, out);
-                out.putVarint((long) (end - start) << 1);
+            if (end - i >= worthwhile || end - i == to - literal) {
+                packed(ids, literal, i, width, out);
+                out.putVarint((long) (end - i) << 1);
                 for (int shift = 0; shift < width; shift += 8) {
                     out.write(id >>> shift);
                 }
                 literal = end;
+                i = end;
+            } else {
+                i += end - i + 7 & ~7;
             }
-            i = end;
         }
         packed(ids, literal, to, width, out);
     }

@@ -1,6 +1,8 @@
 package io.tempo.core.parquet;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * What the levels of pages said about some of their rows, for the next page with the same levels:
@@ -9,22 +11,22 @@ import java.util.Arrays;
  */
 public final class SeenLevels {
 
-    private static final int MOST = 16;
+    /** More than the columns of a trace have of either kind. */
+    private static final int MOST = 48;
 
-    /** By the largest level that the column can have: those that were decoded last. */
-    private final Rows[] repetition = new Rows[MOST];
-
-    private final Values[] definition = new Values[MOST];
+    private final List<Rows> repetition = new ArrayList<>();
+    private final List<Values> definition = new ArrayList<>();
 
     /** Encoded levels. */
-    private record Encoded(byte[] bytes, int from, int to) {
+    private record Encoded(int max, byte[] bytes) {
 
-        static Encoded of(ByteSource in) {
-            return new Encoded(in.bytes, in.at, in.end);
+        static Encoded of(ByteSource in, int max) {
+            // A copy, so that the page's values are not kept.
+            return new Encoded(max, Arrays.copyOfRange(in.bytes, in.at, in.end));
         }
 
-        boolean isSame(ByteSource in) {
-            return Arrays.equals(bytes, from, to, in.bytes, in.at, in.end);
+        boolean isSame(ByteSource in, int maxLevel) {
+            return max == maxLevel && Arrays.equals(bytes, 0, bytes.length, in.bytes, in.at, in.end);
         }
     }
 
@@ -40,8 +42,8 @@ public final class SeenLevels {
     record Rows(
             Encoded of, int count, int from, int to, int found, int first, int end, byte[] levels) {
 
-        private boolean isFor(ByteSource in, int entries, int fromRow, int toRow) {
-            return count == entries && from == fromRow && to == toRow && of.isSame(in);
+        private boolean isFor(ByteSource in, int max, int entries, int fromRow, int toRow) {
+            return count == entries && from == fromRow && to == toRow && of.isSame(in, max);
         }
     }
 
@@ -56,8 +58,8 @@ public final class SeenLevels {
      */
     record Values(Encoded of, int from, int to, int first, int end, byte[] levels) {
 
-        private boolean isFor(ByteSource in, int fromEntry, int toEntry) {
-            return from == fromEntry && to == toEntry && of.isSame(in);
+        private boolean isFor(ByteSource in, int max, int fromEntry, int toEntry) {
+            return from == fromEntry && to == toEntry && of.isSame(in, max);
         }
     }
 
@@ -69,11 +71,12 @@ public final class SeenLevels {
      * @param count entries of the page
      */
     Rows rows(ByteSource in, int max, int count, int from, int to) throws MalformedException {
-        Rows seen = max < MOST ? repetition[max] : null;
-        if (seen != null && seen.isFor(in, count, from, to)) {
-            return seen;
+        for (Rows seen : repetition) {
+            if (seen.isFor(in, max, count, from, to)) {
+                return seen;
+            }
         }
-        Encoded encoded = Encoded.of(in);
+        Encoded encoded = Encoded.of(in, max);
         byte[] levels = decode(in, max, count);
         if (count > 0 && levels[0] != 0) {
             throw new MalformedException("the page begins within a row");
@@ -90,8 +93,8 @@ public final class SeenLevels {
                         first,
                         end,
                         Arrays.copyOfRange(levels, first, end));
-        if (max < MOST) {
-            repetition[max] = rows;
+        if (repetition.size() < MOST) {
+            repetition.add(rows);
         }
         return rows;
     }
@@ -103,11 +106,12 @@ public final class SeenLevels {
      * @param max above 0
      */
     Values values(ByteSource in, int max, int from, int to) throws MalformedException {
-        Values seen = max < MOST ? definition[max] : null;
-        if (seen != null && seen.isFor(in, from, to)) {
-            return seen;
+        for (Values seen : definition) {
+            if (seen.isFor(in, max, from, to)) {
+                return seen;
+            }
         }
-        Encoded encoded = Encoded.of(in);
+        Encoded encoded = Encoded.of(in, max);
         byte[] levels = decode(in, max, to);
         int first = Levels.count(levels, 0, from, max);
         Values values =
@@ -118,8 +122,8 @@ public final class SeenLevels {
                         first,
                         first + Levels.count(levels, from, to, max),
                         Arrays.copyOfRange(levels, from, to));
-        if (max < MOST) {
-            definition[max] = values;
+        if (definition.size() < MOST) {
+            definition.add(values);
         }
         return values;
     }

@@ -82,6 +82,11 @@ final class StringsBuilder {
             lengths = new long[count];
         }
         DeltaDecoder.decodeInts(in, lengths, 0, count);
+        joined(in, lengths, count);
+    }
+
+    /** Strings that follow each other, of known lengths. */
+    void joined(ByteSource in, long[] lengths, int count) throws MalformedException {
         long total = total(lengths, count);
         in.require(total);
         reserve(count, total);

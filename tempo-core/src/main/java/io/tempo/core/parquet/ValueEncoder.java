@@ -5,6 +5,9 @@ import io.tempo.core.columns.ByteStrings;
 /** Encodes the values of pages. Keeps scratch space between them; not thread-safe. */
 final class ValueEncoder {
 
+    /** Fewer values do not pay for a table of codes. */
+    private static final int LEAST_ALIGNED = 512;
+
     private final DeltaEncoder delta = new DeltaEncoder();
     private long[] lengths = new long[0];
 
@@ -39,13 +42,19 @@ final class ValueEncoder {
         }
     }
 
-    /** Appends numbers {@code [from, to)} of an integer leaf as DELTA_BINARY_PACKED. */
-    void delta(PhysicalType type, long[] numbers, int from, int to, ByteSink out) {
-        if (type == PhysicalType.INT32) {
-            delta.encodeInts(numbers, from, to, out);
-        } else {
-            delta.encodeLongs(numbers, from, to, out);
-        }
+    /**
+     * Appends numbers {@code [from, to)} of an integer leaf as DELTA_BINARY_PACKED.
+     *
+     * @param codec that will compress them
+     */
+    void delta(PhysicalType type, long[] numbers, int from, int to, Codec codec, ByteSink out) {
+        int bits = type == PhysicalType.INT32 ? Integer.SIZE : Long.SIZE;
+        delta.encode(numbers, from, to, bits, isAligned(codec, to - from), out);
+    }
+
+    /** Whether the codec gains more by {@link BitPacking#aligned} widths than they cost. */
+    private static boolean isAligned(Codec codec, int count) {
+        return codec == Codec.ZSTD && count >= LEAST_ALIGNED;
     }
 
     /**
@@ -66,8 +75,10 @@ final class ValueEncoder {
      * Appends strings as DELTA_LENGTH_BYTE_ARRAY: all lengths, then all bytes.
      *
      * @param ids what to write for each value; null if value i is string i
+     * @param codec that will compress them
+     * @return how many of the appended bytes are those of the strings
      */
-    void deltaLengths(ByteStrings strings, int[] ids, int from, int to, ByteSink out) {
+    int deltaLengths(ByteStrings strings, int[] ids, int from, int to, Codec codec, ByteSink out) {
         int count = to - from;
         if (lengths.length < count) {
             lengths = new long[Math.max(count, 2 * lengths.length)];
@@ -76,10 +87,10 @@ final class ValueEncoder {
             for (int i = 0; i < count; i++) {
                 lengths[i] = strings.length(from + i);
             }
-            delta.encodeInts(lengths, 0, count, out);
+            delta(PhysicalType.INT32, lengths, 0, count, codec, out);
             int offset = strings.offset(from);
             out.write(strings.bytes(), offset, strings.offset(to) - offset);
-            return;
+            return strings.offset(to) - offset;
         }
         long total = 0;
         for (int i = 0; i < count; i++) {
@@ -87,7 +98,7 @@ final class ValueEncoder {
             lengths[i] = length;
             total += length;
         }
-        delta.encodeInts(lengths, 0, count, out);
+        delta(PhysicalType.INT32, lengths, 0, count, codec, out);
         out.reserve(Math.toIntExact(total + 16));
         byte[] source = strings.bytes();
         byte[] target = out.bytes;
@@ -105,15 +116,19 @@ final class ValueEncoder {
             p += length;
         }
         out.size = p;
+        return (int) total;
     }
 
     /** Appends ids as RLE_DICTIONARY: their bit width, then the hybrid. */
-    void ids(int[] ids, int from, int to, ByteSink out) {
+    void ids(int[] ids, int from, int to, Codec codec, ByteSink out) {
         int largest = 0;
         for (int i = from; i < to; i++) {
             largest = Math.max(largest, ids[i]);
         }
         int width = BitPacking.width(largest);
+        if (isAligned(codec, to - from)) {
+            width = BitPacking.aligned(width);
+        }
         out.write(width);
         RleEncoder.encode(ids, from, to, width, out);
     }

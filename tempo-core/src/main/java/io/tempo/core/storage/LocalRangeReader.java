@@ -35,6 +35,12 @@ final class LocalRangeReader implements RangeReader {
         return size;
     }
 
+    /** From the page cache, a call costs about as much as copying this. */
+    @Override
+    public int bytesWorthARead() {
+        return 1 << 13;
+    }
+
     @Override
     public ByteBuffer read(long offset, int length) throws IOException {
         if (offset < 0 || length < 0 || offset > size - length) {

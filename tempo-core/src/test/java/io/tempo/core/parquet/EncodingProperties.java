@@ -33,7 +33,7 @@ class EncodingProperties {
         int[] ids = new int[count];
         int i = 0;
         while (i < count) {
-            int run = random.nextBoolean() ? 1 : random.nextInt(60);
+            int run = random.nextBoolean() ? 1 : random.nextInt(random.nextBoolean() ? 60 : 400);
             int id = width == 0 ? 0 : random.nextInt() >>> (32 - width);
             for (; run > 0 && i < count; run--) {
                 ids[i++] = id;
@@ -140,22 +140,26 @@ class EncodingProperties {
 
     private static long[] numbers(Random random, int count) {
         long[] numbers = new long[count];
-        int bits = random.nextInt(65);
+        int bits = random.nextInt(random.nextBoolean() ? 65 : 11);
+        int jumpsOneIn = random.nextBoolean() ? 100 : 1000;
+        boolean ascending = random.nextBoolean();
         long last = random.nextLong();
         for (int i = 0; i < count; i++) {
             long noise = bits == 0 ? 0 : random.nextLong() >>> (64 - bits);
-            last = random.nextInt(100) == 0 ? random.nextLong() : last + noise - (noise >> 1);
+            long step = (ascending || random.nextBoolean() ? 1 : -1) * (noise - (noise >> 1));
+            last = random.nextInt(jumpsOneIn) == 0 ? random.nextLong() : last + step;
             numbers[i] = last;
         }
         return numbers;
     }
 
     @Property(tries = 400)
-    void longsSurvive(@ForAll long seed, @ForAll @IntRange(max = 1500) int count)
+    void longsSurvive(
+            @ForAll long seed, @ForAll @IntRange(max = 1500) int count, @ForAll boolean aligned)
             throws IOException, MalformedException {
         long[] numbers = numbers(new Random(seed), count);
         ByteSink sink = new ByteSink(8);
-        new DeltaEncoder().encodeLongs(numbers, 0, count, sink);
+        new DeltaEncoder().encode(numbers, 0, count, Long.SIZE, aligned, sink);
         long[] decoded = new long[count];
         ByteSource in = source(sink, 0);
         DeltaDecoder.decodeLongs(in, decoded, 0, count);
@@ -171,11 +175,12 @@ class EncodingProperties {
     }
 
     @Property(tries = 300)
-    void intsSurvive(@ForAll long seed, @ForAll @IntRange(max = 1500) int count)
+    void intsSurvive(
+            @ForAll long seed, @ForAll @IntRange(max = 1500) int count, @ForAll boolean aligned)
             throws IOException, MalformedException {
         long[] numbers = numbers(new Random(seed), count);
         ByteSink sink = new ByteSink(8);
-        new DeltaEncoder().encodeInts(numbers, 0, count, sink);
+        new DeltaEncoder().encode(numbers, 0, count, Integer.SIZE, aligned, sink);
         long[] decoded = new long[count];
         DeltaDecoder.decodeInts(source(sink, 0), decoded, 0, count);
         ValuesReader oracle = new DeltaBinaryPackingValuesReader();
@@ -186,6 +191,30 @@ class EncodingProperties {
             assertThat(decoded[i]).isEqualTo((int) numbers[i]);
             assertThat(oracle.readInteger()).isEqualTo((int) numbers[i]);
         }
+    }
+
+    @Property(tries = 400)
+    void someNumbersAreReadWithoutTheOthers(
+            @ForAll long seed, @ForAll @IntRange(max = 1500) int count, @ForAll boolean ints)
+            throws MalformedException {
+        Random random = new Random(seed);
+        long[] numbers = Arrays.stream(numbers(random, count)).map(n -> ints ? (int) n : n).toArray();
+        int bits = ints ? Integer.SIZE : Long.SIZE;
+        ByteSink sink = new ByteSink(8);
+        new DeltaEncoder().encode(numbers, 0, count, bits, random.nextBoolean(), sink);
+        int from = random.nextInt(count + 1);
+        long[] part = new long[random.nextInt(count + 1 - from)];
+
+        ByteSource in = source(sink, 0);
+        DeltaDecoder decoder = new DeltaDecoder(in, bits);
+        long sum = Arrays.stream(numbers, 0, from).sum();
+        assertThat(decoder.skip(from)).isEqualTo(ints ? (int) sum : sum);
+        decoder.read(part, 0, part.length);
+        assertThat(part).isEqualTo(Arrays.copyOfRange(numbers, from, from + part.length));
+        decoder.finish();
+        assertThat(in.remaining()).isZero();
+        assertThatThrownBy(() -> new DeltaDecoder(source(sink, 0), bits).skip(count + 1))
+                .isInstanceOf(MalformedException.class);
     }
 
     @Property(tries = 100)
@@ -212,7 +241,7 @@ class EncodingProperties {
         ByteStrings strings = strings(random, 1 + random.nextInt(100));
         int[] ids = random.ints(count, 0, strings.size()).toArray();
         ByteSink sink = new ByteSink(8);
-        new ValueEncoder().deltaLengths(strings, ids, 0, count, sink);
+        new ValueEncoder().deltaLengths(strings, ids, 0, count, Codec.ZSTD, sink);
         ByteSink plain = new ByteSink(8);
         new ValueEncoder().plain(strings, ids, 0, count, plain);
 

@@ -171,11 +171,11 @@ class ForeignFilesTest {
         ByteStrings plain = ByteStrings.of("c", "a", "d");
         int[] ids = {0, 1, 2};
         ByteSink dictionaryIds = new ByteSink(8);
-        new ValueEncoder().ids(new int[] {1, 0}, 0, 2, dictionaryIds);
+        new ValueEncoder().ids(new int[] {1, 0}, 0, 2, Codec.NONE, dictionaryIds);
         ByteSink strings = new ByteSink(8);
         new ValueEncoder().plain(plain, ids, 0, 3, strings);
         ByteSink lengths = new ByteSink(8);
-        new ValueEncoder().deltaLengths(plain, ids, 1, 3, lengths);
+        new ValueEncoder().deltaLengths(plain, ids, 1, 3, Codec.NONE, lengths);
 
         LeafData data =
                 ChunkDecoder.decode(
