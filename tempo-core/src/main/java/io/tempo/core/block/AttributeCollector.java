@@ -2,6 +2,7 @@ package io.tempo.core.block;
 
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.parquet.LeafData;
 
 import java.util.Arrays;
 
@@ -29,6 +30,32 @@ abstract class AttributeCollector implements ValueStore {
 
     /** Sets an owner's value; it has none yet. */
     abstract void set(int owner, byte type, long value);
+
+    /** Whether no owner has a value yet. */
+    abstract boolean isEmpty();
+
+    /**
+     * Sets all values at once, while this {@link #isEmpty}.
+     *
+     * @param data one entry for each owner and at least one value: integers, or ids of strings that
+     *     were {@linkplain #take taken}
+     * @param present the definition level of entries with a value
+     */
+    abstract void setScalars(LeafData data, int present);
+
+    /** Copies the values of such a leaf to the start of two arrays. */
+    static void copyScalars(LeafData data, byte[] types, long[] values) {
+        int count = data.valueCount();
+        int[] ids = data.ids();
+        Arrays.fill(types, 0, count, ids == null ? ValueType.INT : ValueType.STRING);
+        if (ids == null) {
+            System.arraycopy(data.numbers(), 0, values, 0, count);
+        } else {
+            for (int i = 0; i < count; i++) {
+                values[i] = ids[i];
+            }
+        }
+    }
 
     /** Whether strings can be taken: none were taken or added. */
     final boolean canTake() {

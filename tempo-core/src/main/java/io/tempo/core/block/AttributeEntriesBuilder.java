@@ -1,6 +1,7 @@
 package io.tempo.core.block;
 
 import io.tempo.core.columns.TraceTable.AttributeEntries;
+import io.tempo.core.parquet.LeafData;
 
 /**
  * Collects the values of one attribute key after another as rows of the owners that have it. What
@@ -29,6 +30,23 @@ final class AttributeEntriesBuilder extends AttributeCollector {
         owners[count] = owner;
         types[count] = type;
         values[count++] = value;
+    }
+
+    @Override
+    boolean isEmpty() {
+        return count == 0;
+    }
+
+    @Override
+    void setScalars(LeafData data, int present) {
+        copyScalars(data, types, values);
+        byte[] definition = data.definition();
+        int row = 0;
+        for (int owner = 0; owner < data.entries(); owner++) {
+            owners[row] = owner;
+            row += (present - 1 - definition[owner]) >>> 31; // 1 if present, without a branch
+        }
+        count = row;
     }
 
     /** The rows; null if there are none. */

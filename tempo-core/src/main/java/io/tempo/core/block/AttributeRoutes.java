@@ -6,6 +6,7 @@ import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.model.ValueType;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,25 +28,21 @@ final class AttributeRoutes {
      * A column of its own.
      *
      * @param leaf ordinal of the leaf; -1 where another column than a leaf holds the value
+     * @param types a bit for each {@link ValueType} that it takes
      * @param fixed whether every file of the version has it
      * @param next the column to try next for the same key; -1 for none
      */
-    record Route(int leaf, Type type, boolean arrays, boolean fixed, int next) {
+    record Route(int leaf, Type type, int types, boolean fixed, int next) {
 
         boolean accepts(byte valueType) {
-            byte wanted =
-                    switch (type) {
-                        case STRING -> ValueType.STRING;
-                        case INT -> ValueType.INT;
-                    };
-            return valueType == wanted || arrays && valueType == ValueType.arrayOf(wanted);
+            return (types >>> valueType & 1) != 0;
         }
     }
 
     private final ByteStrings strings;
     private final byte[] known;
     private final Map<String, Integer> byKey = new HashMap<>();
-    private final List<Route> routes = new ArrayList<>();
+    private Route[] routes = {};
 
     /**
      * @param fixed columns that take a value first
@@ -64,7 +61,7 @@ final class AttributeRoutes {
         for (AttributeLeaf leaf : fixed.reversed()) {
             add(leaf.key(), leaf.leaf(), leaf.type(), false, true);
         }
-        known = routes.isEmpty() ? null : new byte[strings.size()];
+        known = isEmpty() ? null : new byte[strings.size()];
     }
 
     /** Routes of resources, whose service name is no attribute in the file. */
@@ -84,20 +81,24 @@ final class AttributeRoutes {
     }
 
     private void add(String key, int leaf, Type type, boolean arrays, boolean fixed) {
-        Integer next = byKey.put(key, routes.size());
-        routes.add(new Route(leaf, type, arrays, fixed, next == null ? -1 : next));
+        byte scalar = type.valueType();
+        int types = 1 << scalar | (arrays ? 1 << ValueType.arrayOf(scalar) : 0);
+        int route = routes.length;
+        Integer next = byKey.put(key, route);
+        routes = Arrays.copyOf(routes, route + 1);
+        routes[route] = new Route(leaf, type, types, fixed, next == null ? -1 : next);
     }
 
     boolean isEmpty() {
-        return routes.isEmpty();
+        return routes.length == 0;
     }
 
     int size() {
-        return routes.size();
+        return routes.length;
     }
 
     Route get(int route) {
-        return routes.get(route);
+        return routes[route];
     }
 
     /** The first column to try for a key, or {@link #GENERIC}. */

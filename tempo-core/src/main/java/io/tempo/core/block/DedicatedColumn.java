@@ -3,6 +3,7 @@ package io.tempo.core.block;
 import static java.util.Objects.requireNonNull;
 
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.ValueType;
 
 import java.util.Set;
 
@@ -20,7 +21,15 @@ public record DedicatedColumn(AttributeScope scope, String name, Type type, Set<
     /** Types of dedicated columns. */
     public enum Type {
         STRING,
-        INT
+        INT;
+
+        /** The {@link ValueType} of a single value. */
+        byte valueType() {
+            return switch (this) {
+                case STRING -> ValueType.STRING;
+                case INT -> ValueType.INT;
+            };
+        }
     }
 
     /** Storage options of a dedicated column. */

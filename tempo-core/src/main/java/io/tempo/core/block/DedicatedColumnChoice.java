@@ -4,9 +4,9 @@ import io.tempo.core.columns.AttributeColumns;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.model.ValueType;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -119,23 +119,7 @@ public final class DedicatedColumnChoice {
     /** How many values of a type there are of each attribute that can have a column. */
     private static Map<DedicatedColumn, Integer> counts(
             Owners owners, DedicatedColumn.Type type, SpanColumns spans) {
-        byte wanted =
-                switch (type) {
-                    case STRING -> ValueType.STRING;
-                    case INT -> ValueType.INT;
-                };
-        AttributeColumns attributes = owners.attributes;
-        int entries = attributes.start()[owners.count];
-        int last = -1; // keys are among the first texts
-        for (int i = 0; i < entries; i++) {
-            last = Math.max(last, attributes.key()[i]);
-        }
-        int[] byKey = new int[last + 1];
-        for (int i = 0; i < entries; i++) {
-            if (attributes.type()[i] == wanted) {
-                byKey[attributes.key()[i]]++;
-            }
-        }
+        int[] byKey = countByKey(owners, type.valueType());
         Map<DedicatedColumn, Integer> counts = new HashMap<>();
         for (int key = 0; key < byKey.length; key++) {
             if (byKey[key] > 0 && spans.strings.length(key) > 0) {
@@ -149,5 +133,21 @@ public final class DedicatedColumnChoice {
             }
         }
         return counts;
+    }
+
+    /** By string id of the key; short, since keys are among the first texts. */
+    private static int[] countByKey(Owners owners, byte type) {
+        int[] keys = owners.attributes.key();
+        byte[] types = owners.attributes.type();
+        int entries = owners.attributes.start()[owners.count];
+        int[] byKey = new int[0];
+        for (int i = 0; i < entries; i++) {
+            int key = keys[i];
+            if (key >= byKey.length) {
+                byKey = Arrays.copyOf(byKey, Math.max(key + 1, 2 * byKey.length));
+            }
+            byKey[key] += ((types[i] ^ type) - 1) >>> 31; // 1 if equal, without a branch
+        }
+        return byKey;
     }
 }

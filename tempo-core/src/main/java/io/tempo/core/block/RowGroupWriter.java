@@ -10,6 +10,7 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceSummaries;
 import io.tempo.core.model.BigEndian;
+import io.tempo.core.model.Divisor;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.parquet.LeafData;
@@ -230,7 +231,7 @@ final class RowGroupWriter {
                 schema.spanFixed, schema.spanDedicated, spanRoutes, c.spanAttributes, spanLists);
         spareLeaves("Spans.list.element.DedicatedAttributes.", spanLists);
         for (int i = 0; i < BlockSchema.BUCKET_SECONDS.length; i++) {
-            long step = BlockSchema.BUCKET_SECONDS[i] * 1_000_000_000L;
+            Divisor step = new Divisor(BlockSchema.BUCKET_SECONDS[i] * 1_000_000_000L);
             put(schema.spanStartRounded[i], () -> buckets(step));
         }
     }
@@ -291,11 +292,7 @@ final class RowGroupWriter {
         for (int i = 0; i < routes.size(); i++) {
             int route = i;
             Route r = routes.get(route);
-            byte type =
-                    switch (r.type()) {
-                        case STRING -> ValueType.STRING;
-                        case INT -> ValueType.INT;
-                    };
+            byte type = r.type().valueType();
             put(r.leaf(), () -> values.column(a, lists, route, type));
         }
     }
@@ -410,7 +407,7 @@ final class RowGroupWriter {
         return Leaves.numbers(levels.spans, n, numbers);
     }
 
-    private LeafData buckets(long stepNanos) {
+    private LeafData buckets(Divisor stepNanos) {
         int n = levels.spans.count();
         long[] numbers = scratch.numbers(n);
         for (int i = 0; i < n; i++) {
@@ -423,13 +420,8 @@ final class RowGroupWriter {
      * The number of the interval that a start lies in; intervals include their right end, not their
      * left.
      */
-    static int bucket(long startNanos, long stepNanos) {
-        if (startNanos == 0) {
-            return 0;
-        }
-        return startNanos > 0
-                ? (int) ((startNanos - 1) / stepNanos)
-                : (int) Long.divideUnsigned(startNanos - 1, stepNanos);
+    static int bucket(long startNanos, Divisor stepNanos) {
+        return startNanos == 0 ? 0 : (int) stepNanos.divide(startNanos - 1);
     }
 
     private LeafData positioned(int[] column) {

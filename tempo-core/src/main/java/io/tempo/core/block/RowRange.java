@@ -149,14 +149,19 @@ final class RowRange {
      * every owner has an entry, so where there are no more entries than owners, each has a value.
      */
     LeafData readRequired(int leaf, int owners) throws IOException {
-        LeafData data =
-                whole && file.entries(rowGroup, leaf) == owners
-                        ? readValues(leaf, null)
-                        : read(leaf);
+        LeafData data = hasOneEntryEach(leaf, owners) ? readValues(leaf, null) : read(leaf);
         if (data.valueCount() != owners) {
             throw damaged(leaf, "has " + data.valueCount() + " values for " + owners + " owners");
         }
         return data;
+    }
+
+    /**
+     * Whether this is a whole row group in which a leaf has exactly one entry for each owner, so
+     * that its repetition levels are not needed. Reads nothing.
+     */
+    boolean hasOneEntryEach(int leaf, int owners) {
+        return whole && file.entries(rowGroup, leaf) == owners;
     }
 
     /** Reads what the leaves will need, with few reads. */

@@ -47,11 +47,14 @@ record Structure(int[] traceSpanStart, int[] resourceSpanStart, int[] scopeSpanS
 
     private static int[] owners(int[] start) {
         int[] owners = new int[start[start.length - 1]];
-        int span = 0;
-        for (int owner = 0; owner + 1 < start.length; owner++) {
-            for (int end = start[owner + 1]; span < end; span++) {
-                owners[span] = owner;
-            }
+        // Owners have few spans each, so a loop for each would be mispredicted at every end.
+        for (int owner = 1; owner < start.length && start[owner] < owners.length; owner++) {
+            owners[start[owner]] = owner;
+        }
+        int owner = 0;
+        for (int span = 0; span < owners.length; span++) {
+            owner = Math.max(owner, owners[span]);
+            owners[span] = owner;
         }
         return owners;
     }

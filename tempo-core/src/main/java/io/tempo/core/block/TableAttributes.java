@@ -228,8 +228,16 @@ final class TableAttributes {
      * @param taken as for {@link #addGeneric}
      */
     private void addOwn(int leaf, byte[] taken, AttributeCollector column) throws IOException {
-        LeafData data = rows.read(leaf);
+        boolean scalars = column.isEmpty() && column.canTake() && rows.hasOneEntryEach(leaf, owners);
+        LeafData data = scalars ? rows.readDefined(leaf) : rows.read(leaf);
         if (data.valueCount() == 0) {
+            return;
+        }
+        if (scalars) {
+            if (data.ids() != null) {
+                column.take(data.strings());
+            }
+            column.setScalars(data, rows.schema.parquet().leaves().get(leaf).maxDefinition());
             return;
         }
         int[] start = rows.starts(leaf, data, ownerLevel, owners);

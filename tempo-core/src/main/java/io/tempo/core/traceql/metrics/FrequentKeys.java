@@ -2,10 +2,6 @@ package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.traceql.engine.Bits;
 
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
-
 /** Which keys are kept: all that occur, or the most frequent ones of each group. */
 final class FrequentKeys {
     private final double[] frequency;
@@ -24,20 +20,20 @@ final class FrequentKeys {
 
     private void keep(int group, int bound, int limit) {
         double threshold = threshold(group, bound, limit);
-        List<Integer> ties = new ArrayList<>();
+        int[] ties = new int[Math.min(limit, bound)];
+        int tied = 0;
         int left = limit;
         for (int key = 1; key < bound; key++) {
             double often = frequency[2 * key + group];
             if (often > threshold) {
                 kept.set(key);
                 left--;
-            } else if (often == threshold && often > 0 && ties.size() < limit) {
-                ties.add(key);
+            } else if (tied < ties.length && often == threshold && often > 0) {
+                ties[tied++] = key;
             }
         }
-        ties.sort(Comparator.naturalOrder());
-        for (int i = 0; i < ties.size() && left > 0; i++, left--) {
-            kept.set(ties.get(i));
+        for (int i = 0; i < tied && left > 0; i++, left--) {
+            kept.set(ties[i]);
         }
     }
 

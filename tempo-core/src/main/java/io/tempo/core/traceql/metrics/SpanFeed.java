@@ -2,6 +2,7 @@ package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.model.Divisor;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.SpanSet;
 import io.tempo.core.traceql.engine.TableEvaluation;
@@ -21,6 +22,7 @@ final class SpanFeed {
     private final TableEvaluation evaluation;
     private final Sampling sampling;
     private final TimeAxis axis;
+    private final Divisor step;
     private final BooleanSupplier cancelled;
     private final Consumer<SpanBatch> sink;
     private final SpanBatch batch = new SpanBatch();
@@ -47,6 +49,7 @@ final class SpanFeed {
         this.evaluation = evaluation;
         this.sampling = sampling;
         this.axis = axis;
+        this.step = new Divisor(axis.stepNanos());
         this.cancelled = cancelled;
         this.sink = sink;
         this.candidates = evaluation.candidates();
@@ -161,7 +164,8 @@ final class SpanFeed {
         }
         batch.spans[batch.count] = span;
         batch.weights[batch.count] = weight;
-        batch.intervals[batch.count++] = axis.interval(starts[span]);
+        // As TimeAxis.interval, without its division.
+        batch.intervals[batch.count++] = (int) step.divide(starts[span] - axis.startNanos() - 1);
     }
 
     private void flush() {
