@@ -41,6 +41,8 @@
             <goals><goal>compile</goal></goals>
             <configuration>
               <release>17</release>
+              <!-- It runs without a start-up cache: joining strings must not generate classes. -->
+              <compilerArgs combine.children="append"><arg>-XDstringConcat=inline</arg></compilerArgs>
               <includes><include>io/tempo/launcher/**</include></includes>
             </configuration>
           </execution>

@@ -13,9 +13,8 @@ import io.tempo.core.config.LoadedConfig;
 import io.tempo.core.server.BuildInfo;
 
 import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Unmatched;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +25,6 @@ import java.util.concurrent.Callable;
  * {@code -name value}, {@code -name=value} or {@code --name=value}; those that set keys of the
  * configuration are listed by {@code -help}.
  */
-@Command(name = "tempo", description = "A distributed tracing backend.")
 final class TempoCommand implements Callable<Integer> {
 
     /** What may follow {@code tempo} in place of flags. */
@@ -38,22 +36,27 @@ final class TempoCommand implements Callable<Integer> {
                     ExportCommand.class,
                     LoadGenCommand.class);
 
+    // Without annotations, for which the JVM would generate classes at each start of a server.
+    private final OptionSpec targetOption =
+            OptionSpec.builder("-target", "--target")
+                    .type(String.class)
+                    .paramLabel("<target>")
+                    .description("what to run (default: all)")
+                    .build();
+    private final CommandSpec spec =
+            CommandSpec.wrapWithoutInspection(this).name("tempo").addOption(targetOption);
+
     static CommandLine with(List<Class<?>> commands) {
-        CommandLine tempo = new CommandLine(new TempoCommand());
+        CommandLine tempo = new CommandLine(new TempoCommand().spec);
+        tempo.setUnmatchedArgumentsAllowed(true);
         commands.forEach(tempo::addSubcommand);
         return tempo;
     }
 
-    @Option(
-            names = {"-target", "--target"},
-            description = "what to run (default: all)")
-    private String target;
-
-    @Unmatched private List<String> flags = new ArrayList<>();
-
     @Override
     public Integer call() {
-        List<String> arguments = new ArrayList<>(flags);
+        List<String> arguments = new ArrayList<>(spec.commandLine().getUnmatchedArguments());
+        String target = targetOption.getValue();
         if (target != null) {
             arguments.add("-target=" + target);
         }

@@ -33,6 +33,9 @@ record ExpandedText(String marked, Marks marks, List<String> values) {
      * keys or list items themselves.
      */
     ExpandedText withBlocks() {
+        if (values.isEmpty()) {
+            return this;
+        }
         Pattern alone =
                 Pattern.compile(
                         "(?m)^([ \\t]*)("

@@ -48,6 +48,8 @@ public final class Servers {
         }
         ServerBuilder server =
                 Server.builder()
+                        // Never shown; finding the machine's name would load tables of Unicode.
+                        .defaultHostname("localhost")
                         .bossGroupFactory(Servers::acceptor)
                         .gracefulShutdownTimeout(QUIET, atLeast(stopTime, QUIET))
                         .connectionDrainDuration(DRAIN)
