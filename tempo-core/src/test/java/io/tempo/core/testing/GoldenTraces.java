@@ -35,10 +35,19 @@ public final class GoldenTraces {
     public static final int TRACES = 320;
     public static final int SPANS = 3129;
 
+    private static List<ExportTraceServiceRequest> parsed;
+
     private GoldenTraces() {}
 
     /** The requests, one per trace. */
-    public static List<ExportTraceServiceRequest> requests() {
+    public static synchronized List<ExportTraceServiceRequest> requests() {
+        if (parsed == null) {
+            parsed = List.copyOf(parse());
+        }
+        return parsed;
+    }
+
+    private static List<ExportTraceServiceRequest> parse() {
         List<ExportTraceServiceRequest> requests = new ArrayList<>();
         try (InputStream in =
                         GoldenTraces.class.getResourceAsStream("/golden/otlp-requests.json.gz");
