@@ -25,11 +25,13 @@ case "$command" in
         own=-XX:+ExitOnOutOfMemoryError collector=-XX:+UseParallelGC
         case "$chosen" in *RAMPercentage*|*-Xmx*|*MaxHeapSize*) ;; *) own="$own -XX:MaxRAMPercentage=60" ;; esac
         case "$chosen" in *-XX:-ExitOnOutOfMemoryError*) own=${own#-XX:+ExitOnOutOfMemoryError} ;; esac
-        # As io.tempo.launcher.JvmOptions has it, which says why.
+        # As io.tempo.launcher.JvmOptions has it, which says why; without its FreqInlineSize, which
+        # slows some queries of a server that runs for long.
         case "$chosen" in
-            *-XX:Tier*|*-XX:[-+]Tiered*|*-XX:CompileThreshold*) ;;
+            *-XX:Tier*|*-XX:[-+]Tiered*|*-XX:CompileThreshold*|*-XX:InlineSmallCode*) ;;
             *) own="$own -XX:Tier4InvocationThreshold=15000 -XX:Tier4MinInvocationThreshold=2000"
-               own="$own -XX:Tier4CompileThreshold=40000 -XX:Tier4BackEdgeThreshold=120000" ;;
+               own="$own -XX:Tier4CompileThreshold=40000 -XX:Tier4BackEdgeThreshold=120000"
+               own="$own -XX:InlineSmallCode=1000" ;;
         esac
         own="$own $JAVA_OPTS"
         ;;

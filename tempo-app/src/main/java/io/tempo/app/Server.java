@@ -21,6 +21,7 @@ final class Server {
      * ends, be it for that or because of a signal.
      */
     static int run(LoadedConfig loaded) {
+        SoftHeapLimit.install();
         TempoProcess process;
         try {
             process = TempoProcess.listen(loaded);

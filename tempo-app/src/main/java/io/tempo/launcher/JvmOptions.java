@@ -22,19 +22,23 @@ final class JvmOptions {
     private static final String COLLECTOR = "-XX:\\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC";
     private static final String ARCHIVE = "-XX:(SharedArchiveFile|AOT).*|-Xshare:.*";
 
-    private static final String COMPILER = "-XX:([-+]Tiered|Tier|CompileThreshold).*";
+    private static final String GENERATIONS = "-Xmn.*|-XX:.*(New|Survivor|Tenur|AdaptiveSize).*";
+    private static final String COMPILER =
+            "-XX:([-+]Tiered|Tier|CompileThreshold|InlineSmallCode|FreqInlineSize).*";
 
     /**
      * The optimizing compiler waits for three times as many calls as by default. That spares it
      * most of a server's start, and what it compiles later is faster by a tenth, since it has seen
-     * more of it.
+     * more of it. It also inlines fewer large methods, which spares it two fifths of its work.
      */
     private static final List<String> LATE_COMPILER =
             List.of(
                     "-XX:Tier4InvocationThreshold=15000",
                     "-XX:Tier4MinInvocationThreshold=2000",
                     "-XX:Tier4CompileThreshold=40000",
-                    "-XX:Tier4BackEdgeThreshold=120000");
+                    "-XX:Tier4BackEdgeThreshold=120000",
+                    "-XX:InlineSmallCode=1000",
+                    "-XX:FreqInlineSize=100");
 
     /** Enough for 100,000 spans a second. */
     private static final long HEAP_MEGABYTES = 640;
@@ -95,17 +99,43 @@ final class JvmOptions {
         boolean question = !arguments.isEmpty() && arguments.get(0).equals(QUERY);
         List<String> chosen = chosen(given, environment);
         List<String> options = new ArrayList<>();
-        if (chosen.stream().noneMatch(o -> o.matches(HEAP))) {
-            options.add("-Xmx" + heapMegabytes(Runtime.getRuntime().maxMemory()) + "m");
+        long heap = heapMegabytes(Runtime.getRuntime().maxMemory());
+        if (!has(chosen, HEAP)) {
+            options.add("-Xmx" + heap + "m");
         }
-        if (chosen.stream().noneMatch(o -> o.matches(COLLECTOR))) {
+        if (!has(chosen, COLLECTOR)) {
             options.add(question ? "-XX:+UseSerialGC" : "-XX:+UseParallelGC");
         }
-        if (chosen.stream().noneMatch(o -> o.matches(COMPILER))) {
+        if (!question && !has(chosen, String.join("|", HEAP, COLLECTOR, GENERATIONS))) {
+            options.addAll(generations(heap));
+        }
+        if (!has(chosen, COMPILER)) {
             options.addAll(question ? List.of("-XX:TieredStopAtLevel=1") : LATE_COMPILER);
         }
         options.addAll(needed(given));
         return options;
+    }
+
+    /**
+     * What survives a young collection is mostly columns, which survive the next one as well. Left
+     * to itself, the collector would give two thirds of the young generation to copies of them.
+     */
+    private static List<String> generations(long heapMegabytes) {
+        return List.of(
+                "-Xmn" + heapMegabytes / 5 + "m",
+                "-XX:-UseAdaptiveSizePolicy",
+                "-XX:SurvivorRatio=6",
+                "-XX:MaxTenuringThreshold=1",
+                "-Dtempo.heap.soft=true"); // for io.tempo.app.SoftHeapLimit
+    }
+
+    private static boolean has(List<String> options, String pattern) {
+        for (String option : options) {
+            if (option.matches(pattern)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** All that somebody has chosen: the given options, and those in variables. */
@@ -122,6 +152,6 @@ final class JvmOptions {
 
     /** Whether what the JVM keeps from one start to the next is among the chosen options. */
     static boolean hasCache(List<String> chosen) {
-        return chosen.stream().anyMatch(o -> o.matches(ARCHIVE));
+        return has(chosen, ARCHIVE);
     }
 }

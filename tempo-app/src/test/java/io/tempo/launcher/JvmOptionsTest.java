@@ -24,10 +24,17 @@ final class JvmOptionsTest {
                 .containsExactly(
                         "-Xmx640m",
                         "-XX:+UseParallelGC",
+                        "-Xmn128m",
+                        "-XX:-UseAdaptiveSizePolicy",
+                        "-XX:SurvivorRatio=6",
+                        "-XX:MaxTenuringThreshold=1",
+                        "-Dtempo.heap.soft=true",
                         "-XX:Tier4InvocationThreshold=15000",
                         "-XX:Tier4MinInvocationThreshold=2000",
                         "-XX:Tier4CompileThreshold=40000",
                         "-XX:Tier4BackEdgeThreshold=120000",
+                        "-XX:InlineSmallCode=1000",
+                        "-XX:FreqInlineSize=100",
                         "--enable-native-access=ALL-UNNAMED",
                         "--sun-misc-unsafe-memory-access=allow");
         assertThat(options(List.of(), Map.of(), "query", "tags"))
@@ -88,5 +95,12 @@ final class JvmOptionsTest {
         return variable.isEmpty()
                 ? options(List.of(options.split(" +")), Map.of(), command)
                 : options(List.of(), Map.of(variable, options), command);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-Xmx4g", "-XX:+UseG1GC", "-Xmn300m", "-XX:NewRatio=1"})
+    void generationsAreLeftToWhoChoosesAnythingOfTheHeap(String option) {
+        assertThat(options(List.of(), Map.of("JAVA_TOOL_OPTIONS", option)))
+                .noneMatch(ours -> ours.matches("-Xmn.*|.*(Survivor|Adaptive|Tenuring|soft).*"));
     }
 }

@@ -1,0 +1,52 @@
+package io.tempo.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+
+class SoftHeapLimitTest {
+
+    private long used;
+    private long live;
+    private final List<Long> collectedAt = new ArrayList<>();
+    private final SoftHeapLimit limit = new SoftHeapLimit(1000, () -> used, this::collect);
+
+    private void collect() {
+        collectedAt.add(used);
+        used = Math.min(used, live);
+    }
+
+    private void promote(int bytes) {
+        for (int i = 0; i < bytes; i++) {
+            used++;
+            limit.check();
+        }
+    }
+
+    @Test
+    void garbageIsCollectedBeforeHalfIsUsed() {
+        live = 100;
+        promote(1200);
+        assertThat(collectedAt).containsExactly(450L, 450L, 450L);
+    }
+
+    @Test
+    void liveDataMayTakeAllOfTheHeapForFewCollections() {
+        live = 1000;
+        promote(1000);
+        assertThat(collectedAt).containsExactly(450L, 650L, 850L);
+    }
+
+    @Test
+    void theLimitIsBackWhenTheJvmHasCollectedByItself() {
+        live = 1000;
+        promote(1000);
+        collectedAt.clear();
+        used = 100;
+        promote(400);
+        assertThat(collectedAt).containsExactly(450L);
+    }
+}
