@@ -36,6 +36,9 @@ public final class SpanSet {
 
     /** The same spans with one more attribute, or with another value for one of that key. */
     SpanSet with(Attribute attribute) {
+        if (attributes.isEmpty()) {
+            return withAttributes(List.of(attribute));
+        }
         List<Attribute> all = new ArrayList<>(attributes);
         all.removeIf(a -> a.key().equals(attribute.key()));
         all.add(attribute);

@@ -33,15 +33,15 @@ public final class TableEvaluation {
         this.context = context;
         this.displayed = displayed;
         this.pipeline = new StageNode.Sequence(context, pipeline, sameChild);
-        this.candidates = candidates(startNanos, endNanos);
+        this.candidates = candidates(pipeline, startNanos, endNanos);
     }
 
-    private Bits candidates(long startNanos, long endNanos) {
+    private Bits candidates(Pipeline query, long startNanos, long endNanos) {
         if (pipeline.isImpossible()) {
             return Bits.none(0);
         }
         Bits input = context.window(startNanos, endNanos);
-        return input.isEmpty() ? input : pipeline.prepare(input);
+        return input.isEmpty() ? input : CountBound.narrow(query, pipeline.prepare(input), context);
     }
 
     /**
