@@ -40,7 +40,9 @@ final class HeadSize {
     /** Notes a head that was cut because it was full. */
     void filled(Segment head) {
         ColumnSizes used = head.sizes();
-        next = used.scaledTo((long) Math.min(used.memoryBytes() * GROWTH, maxMemoryBytes * ROOM_PART));
+        next =
+                used.scaledTo(
+                        (long) Math.min(used.memoryBytes() * GROWTH, maxMemoryBytes * ROOM_PART));
     }
 
     /** The room for a new head; little if the memory may be needed by others. */

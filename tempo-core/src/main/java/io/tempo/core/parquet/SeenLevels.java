@@ -26,7 +26,8 @@ public final class SeenLevels {
         }
 
         boolean isSame(ByteSource in, int maxLevel) {
-            return max == maxLevel && Arrays.equals(bytes, 0, bytes.length, in.bytes, in.at, in.end);
+            return max == maxLevel
+                    && Arrays.equals(bytes, 0, bytes.length, in.bytes, in.at, in.end);
         }
     }
 

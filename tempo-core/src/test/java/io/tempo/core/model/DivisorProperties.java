@@ -9,7 +9,8 @@ import net.jqwik.api.constraints.LongRange;
 class DivisorProperties {
 
     @Property
-    void dividesExactlyAlsoAroundMultiples(@ForAll long number, @ForAll @LongRange(min = 1) long by) {
+    void dividesExactlyAlsoAroundMultiples(
+            @ForAll long number, @ForAll @LongRange(min = 1) long by) {
         Divisor divisor = new Divisor(by);
         long multiple = number - Long.remainderUnsigned(number, by);
         for (long n : new long[] {number, multiple - 1, multiple, multiple + 1}) {

@@ -29,7 +29,9 @@ class RequestBodyTest {
     private Upload begin(int promised, byte[] first) {
         HttpRequestWriter request =
                 HttpRequest.streaming(
-                        RequestHeaders.builder(HttpMethod.POST, "/").contentLength(promised).build());
+                        RequestHeaders.builder(HttpMethod.POST, "/")
+                                .contentLength(promised)
+                                .build());
         CompletableFuture<RequestBody> body =
                 RequestBody.collect(ServiceRequestContext.of(request), request, budget, MAX_LENGTH);
         request.write(HttpData.wrap(first));
