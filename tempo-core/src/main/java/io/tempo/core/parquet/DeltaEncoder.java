@@ -1,7 +1,7 @@
 package io.tempo.core.parquet;
 
 /**
- * Writes DELTA_BINARY_PACKED (Encodings.md): blocks of 128 differences, each with its least one, in
+ * Writes DELTA_BINARY_PACKED (Encodings.md): blocks of 128 differences, each with a base, in
  * four miniblocks with a bit width of their own. About a nanosecond and a half a number. Not
  * thread-safe.
  */

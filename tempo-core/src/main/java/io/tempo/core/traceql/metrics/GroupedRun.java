@@ -117,6 +117,7 @@ final class GroupedRun {
         }
         long[] starts = table.numbers(NumberField.SPAN_START);
         int[] traceStart = table.traceSpanStart();
+        List<Label> shown = exemplarLabels();
         int[] one = new int[1];
         int[] group = new int[1];
         for (int t = 0; t < table.traceCount(); t++) {
@@ -134,7 +135,8 @@ final class GroupedRun {
                                 traceId,
                                 keys.get(group[0]),
                                 exponent(one),
-                                new Exemplar(labels(traceId, span), value(one), starts[span])));
+                                new Exemplar(
+                                        labels(traceId, shown, span), value(one), starts[span])));
             }
         }
     }
@@ -168,16 +170,26 @@ final class GroupedRun {
         };
     }
 
-    private List<KeyValue> labels(TraceId traceId, int span) {
-        List<KeyValue> labels = new ArrayList<>(unit.fields().size() + 1);
-        labels.add(PointSeries.label(TRACE_ID, traceId.toTrimmedHex()));
+    /** A field that exemplars show, with its name, which takes a while to make. */
+    private record Label(Field field, String name) {}
+
+    private List<Label> exemplarLabels() {
+        List<Label> shown = new ArrayList<>();
         for (Field field : unit.fields()) {
-            if (field instanceof IntrinsicField i && i.intrinsic() == Intrinsic.TRACE_ID) {
-                continue;
+            if (!(field instanceof IntrinsicField i && i.intrinsic() == Intrinsic.TRACE_ID)) {
+                shown.add(new Label(field, field.text()));
             }
-            Value value = evaluation.value(field, span);
+        }
+        return shown;
+    }
+
+    private List<KeyValue> labels(TraceId traceId, List<Label> shown, int span) {
+        List<KeyValue> labels = new ArrayList<>(shown.size() + 1);
+        labels.add(PointSeries.label(TRACE_ID, traceId.toTrimmedHex()));
+        for (Label label : shown) {
+            Value value = evaluation.value(label.field, span);
             if (value.isVisible()) {
-                labels.add(PointSeries.label(field.text(), value.toAnyValue()));
+                labels.add(PointSeries.label(label.name, value.toAnyValue()));
             }
         }
         return labels;
