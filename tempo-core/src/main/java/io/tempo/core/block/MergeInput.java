@@ -84,7 +84,7 @@ final class MergeInput {
             }
         }
         spans = spans(range);
-        weight = RowGroupWeight.of(range, spans);
+        weight = RowGroupWeight.of(range, spans, !hasSameColumns);
         dropped = filter == null ? null : filter.dropped(reader.table(rowGroup));
     }
 

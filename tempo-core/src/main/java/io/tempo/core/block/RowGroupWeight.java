@@ -10,25 +10,37 @@ import java.util.List;
  * all of them together. Immutable.
  *
  * @param sizePerSpan in the units of {@link RowGroupSizes}
- * @param memoryPerSpan heap bytes that it takes to merge a span, column by column
+ * @param memoryPerSpan heap bytes that it takes to merge a span
  */
 record RowGroupWeight(double sizePerSpan, double memoryPerSpan) {
 
     /** A column is in memory as it was read, merged, and with the levels of its neighbours. */
     private static final int COPIES = 3;
 
-    /** Counts what is in a row group, by its footer alone. */
-    static RowGroupWeight of(RowRange range, int[] spansOfRows) {
+    /** Assembled spans lie in arrays that grow by doubling, and have arrays for their order. */
+    private static final int ASSEMBLED_COPIES = 2;
+
+    /**
+     * Counts what is in a row group, by its footer alone.
+     *
+     * @param assembled whether its spans are put together to go into other columns, so that all of
+     *     their columns are in memory at once
+     */
+    static RowGroupWeight of(RowRange range, int[] spansOfRows, boolean assembled) {
         long spans = 0;
         for (int row : spansOfRows) {
             spans += row;
         }
-        long memory = 0;
+        long largest = 0;
+        long all = 0;
         for (int leaf = 0; leaf < range.schema.parquet().leaves().size(); leaf++) {
-            memory = Math.max(memory, range.file.decodedBytes(range.rowGroup, leaf));
+            long bytes = range.file.decodedBytes(range.rowGroup, leaf);
+            largest = Math.max(largest, bytes);
+            all += range.mayHaveValues(leaf) ? bytes : 0;
         }
+        long memory = COPIES * largest + (assembled ? ASSEMBLED_COPIES * all : 0);
         double each = Math.max(1, spans);
-        return new RowGroupWeight(size(range, spans) / each, COPIES * memory / each);
+        return new RowGroupWeight(size(range, spans) / each, memory / each);
     }
 
     private static long size(RowRange range, long spans) {

@@ -11,6 +11,7 @@ import io.tempo.core.block.BlockMerger.Merged;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.otlp.LoadShape;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.RandomTraces;
 import io.tempo.core.testing.Traces;
@@ -76,6 +77,37 @@ class BlockMergerTest {
                                 .addScopeSpans(ScopeSpans.newBuilder().addSpans(span)))
                 .build()
                 .toByteArray();
+    }
+
+    @Test
+    void spansThatGoIntoOtherColumnsAreAssembledWithinTheMemory() throws IOException {
+        LoadShape load = new LoadShape(1);
+        byte[][] requests = new byte[8][];
+        Arrays.setAll(requests, i -> load.request(i, NOW.getEpochSecond() * 1_000_000_000));
+        SpanColumns columns = Traces.columns(requests);
+        BlockSpec spec = BlockSpec.of(UUID.randomUUID(), "tenant", BlockVersion.VPARQUET5);
+        BlockSpec chosen =
+                spec.withDedicatedColumns(new DedicatedColumnChoice().of(spec.version(), columns));
+        MemoryBlock objects = new MemoryBlock();
+        BlockMeta input = BlockWriter.write(columns, chosen, objects);
+        BlockLineage lineage = BlockLineage.of(List.of(input), NOW, Duration.ofDays(1));
+        long memoryBytes = 1 << 20;
+
+        BlockMeta meta =
+                new BlockMerger(
+                                spec.withLineage(lineage),
+                                null,
+                                s -> new BlockWriter(s, output),
+                                memoryBytes)
+                        .merge(List.of(BlockReader.open(input, objects)))
+                        .meta();
+
+        BlockReader merged = BlockReader.open(meta, output);
+        assertThat(spans(merged)).isEqualTo(columns.spanCount);
+        for (int group = 0; group < merged.rowGroupCount(); group++) {
+            // Their columns alone take 300 bytes a span.
+            assertThat(merged.table(group).spanCount() * 300L).isLessThan(memoryBytes);
+        }
     }
 
     @Test
