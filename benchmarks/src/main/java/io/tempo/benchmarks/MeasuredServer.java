@@ -76,18 +76,16 @@ final class MeasuredServer implements AutoCloseable {
 
     /**
      * The size of all files that the server keeps; a file with several names counts once, and a
-     * block that was merged into another not at all.
+     * block that was merged into another not at all, under any of its names.
      */
     static long dataBytes(Path folder) throws IOException {
         Map<Object, Long> sizes = new HashMap<>();
         try (Stream<Path> files = Files.walk(data(folder))) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                if (Files.exists(file.resolveSibling(BlockStore.COMPACTED_META))) {
-                    continue;
-                }
+                boolean merged = Files.exists(file.resolveSibling(BlockStore.COMPACTED_META));
                 BasicFileAttributes attributes =
                         Files.readAttributes(file, BasicFileAttributes.class);
-                sizes.put(attributes.fileKey(), attributes.size());
+                sizes.merge(attributes.fileKey(), merged ? 0 : attributes.size(), Math::min);
             }
         }
         return sizes.values().stream().mapToLong(Long::longValue).sum();

@@ -63,6 +63,7 @@ final class MergeBenchmark {
         }
         BlockSpec spec =
                 BlockSpec.of(UUID.randomUUID(), "single-tenant", BlockVersion.VPARQUET5)
+                        .withDedicatedColumns(metas.getFirst().dedicatedColumns())
                         .withLineage(BlockLineage.of(metas, Instant.now(), Duration.ofDays(1)));
         BlockMerger.Output output =
                 s -> new BlockWriter(s, name -> OutputStream.nullOutputStream());

@@ -52,6 +52,11 @@ final class ReadCount {
                 }
 
                 @Override
+                public int bytesWorthARead() {
+                    return reader.bytesWorthARead();
+                }
+
+                @Override
                 public ByteBuffer read(long offset, int length) throws IOException {
                     count(length);
                     return reader.read(offset, length);
