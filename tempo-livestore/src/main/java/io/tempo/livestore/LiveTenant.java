@@ -230,7 +230,8 @@ final class LiveTenant {
             UUID blockId = UUID.randomUUID();
             Instant now = context.clock().instant();
             // Before the log is begun, which nobody would close if there is no memory for this.
-            SpanColumnsBuilder columns = new SpanColumnsBuilder(headSize.takeRoom(context.memory()));
+            SpanColumnsBuilder columns =
+                    new SpanColumnsBuilder(headSize.takeRoom(context.memory()));
             head = new Segment(blockId, now, source.begin(blockId, now), columns);
             views.forEach(view -> view.begun(blockId));
             account(head);

@@ -228,7 +228,8 @@ final class TableAttributes {
      * @param taken as for {@link #addGeneric}
      */
     private void addOwn(int leaf, byte[] taken, AttributeCollector column) throws IOException {
-        boolean scalars = column.isEmpty() && column.canTake() && rows.hasOneEntryEach(leaf, owners);
+        boolean scalars =
+                column.isEmpty() && column.canTake() && rows.hasOneEntryEach(leaf, owners);
         LeafData data = scalars ? rows.readDefined(leaf) : rows.read(leaf);
         if (data.valueCount() == 0) {
             return;

@@ -198,7 +198,8 @@ class EncodingProperties {
             @ForAll long seed, @ForAll @IntRange(max = 1500) int count, @ForAll boolean ints)
             throws MalformedException {
         Random random = new Random(seed);
-        long[] numbers = Arrays.stream(numbers(random, count)).map(n -> ints ? (int) n : n).toArray();
+        long[] numbers =
+                Arrays.stream(numbers(random, count)).map(n -> ints ? (int) n : n).toArray();
         int bits = ints ? Integer.SIZE : Long.SIZE;
         ByteSink sink = new ByteSink(8);
         new DeltaEncoder().encode(numbers, 0, count, bits, random.nextBoolean(), sink);
