@@ -35,8 +35,11 @@ import java.util.stream.Stream;
 /** The system's Chromium without a window. What it looks for may take a while to appear. */
 final class Browser implements AutoCloseable {
 
-    /** Only a page that hangs takes so long. */
-    private static final Duration HANGS = Duration.ofSeconds(30);
+    /**
+     * Only a page that hangs takes so long. axe-core needs more than half a minute where it shares
+     * one processor with the tests of other modules. Selenium itself gives up after three minutes.
+     */
+    private static final Duration HANGS = Duration.ofSeconds(150);
 
     private static final Pattern REQUEST =
             Pattern.compile(
