@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Config;
+import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.BlockList;
 import io.tempo.core.storage.BlockStore;
@@ -45,7 +46,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 
 /**
  * What it costs that queriers are somewhere else: the same questions, one after the other over
@@ -186,7 +186,8 @@ final class JobRoundTrip {
         metas.forEach(meta -> blocks.add(StoredBlocks.TENANT, meta));
         QueryFrontend frontend =
                 new QueryFrontend(
-                        new RecentSource.Partitions(() -> OptionalInt.of(PARTITIONS)),
+                        new RecentSource.Partitions(
+                                () -> PartitionOwnership.withoutOwners(PARTITIONS)),
                         blocks,
                         queue,
                         config.queryFrontend(),

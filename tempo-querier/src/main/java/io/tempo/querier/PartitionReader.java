@@ -2,6 +2,8 @@ package io.tempo.querier;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentPartitions.NotOwnedException;
@@ -13,6 +15,7 @@ import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.Task;
 
 import java.time.Clock;
@@ -23,6 +26,15 @@ import java.util.concurrent.TimeUnit;
 
 /** Does jobs on the partitions of the span log that this process has. Thread-safe. */
 public final class PartitionReader {
+
+    /**
+     * The most data that a job on several partitions scans, which takes some milliseconds. For
+     * more, a job and a processor for each partition are faster, whatever their messages cost.
+     */
+    private static final long MAX_SHARED_SCAN_BYTES = 8_000_000;
+
+    /** About what a span takes in a block. */
+    private static final long SPAN_BYTES = 80;
 
     private final RecentPartitions recent;
     private final boolean failOnHighLag;
@@ -64,67 +76,73 @@ public final class PartitionReader {
     /**
      * Does a job; as {@link io.tempo.querier.job.JobRunner#run}.
      *
-     * @throws NotOwnedException if the partition is not one of this process'
+     * @throws NotOwnedException if a partition is not one of this process'
+     * @throws SplitJobException if its partitions have too much data to share it
      * @throws IllegalArgumentException if the job is not about a partition
      */
     public Outcome run(Job job, JobControl control) throws NotOwnedException {
-        if (!(job.scope() instanceof Scope.Partition scope)) {
+        if (!(job.scope() instanceof Scope.Partitions scope)) {
             throw new IllegalArgumentException("a live-store is asked for partitions only");
         }
-        RecentPartitions.Opened opened =
-                recent.open(job.tenant(), scope.partition(), scope.stored()::contains);
-        try (RecentView view = opened.view()) {
-            JobResult result = run(job.task(), view, control);
-            if (!isTooOld(job.task(), opened.lag())) {
+        try (PartitionViews views = PartitionViews.open(recent, job.tenant(), scope)) {
+            JobResult result = run(job, views, control);
+            if (!isTooOld(job.task(), views.lag())) {
                 return new Outcome(result, Duration.ZERO);
             }
             lagged.increment();
             List<String> unreadable = new ArrayList<>(result.work().unreadable());
-            unreadable.add(scope.name() + ": its live-store is " + words(opened.lag()) + " behind");
+            unreadable.add(scope.name() + ": its live-store is " + words(views.lag()) + " behind");
             return new Outcome(
                     new JobResult(result.answer(), result.work().withUnreadable(unreadable)),
-                    opened.lag());
+                    views.lag());
         }
     }
 
-    private JobResult run(Task task, RecentView view, JobControl control) {
-        return switch (task) {
+    private JobResult run(Job job, PartitionViews views, JobControl control) {
+        return switch (job.task()) {
             case SearchTask search -> {
-                JobResult result = search(search, view, control);
+                JobResult result = search(job, search, views, control);
                 List<TraceMatch> found = ((Answer.Traces) result.answer()).traces();
-                yield new JobResult(new Answer.Traces(found, view.moment()), result.work());
+                yield new JobResult(new Answer.Traces(found, views.moment()), result.work());
             }
-            case Task.OfTables tables -> visit(tables, view.parts(), control);
+            case Task.OfTables tables -> visit(job, tables, views.parts(), control);
             case Task.OfTraces traces -> {
                 TraceRun run = new TraceRun(traces, control);
-                view.parts().forEach(run::visit);
+                views.parts().forEach(run::visit);
                 yield run.result();
             }
         };
     }
 
-    private JobResult search(SearchTask search, RecentView view, JobControl control) {
+    private JobResult search(Job job, SearchTask search, PartitionViews views, JobControl control) {
         if (search.since() == 0) {
-            return visit(search, view.parts(), control);
+            return visit(job, search, views.parts(), control);
         }
-        RecentView.Arrivals arrivals = view.since(search.since());
-        return visit(search.among(arrivals.traces()), arrivals.parts(), control);
+        RecentView.Arrivals arrivals = views.since(search.since());
+        return visit(job, search.among(arrivals.traces()), arrivals.parts(), control);
     }
 
     private JobResult visit(
-            Task.OfTables task, List<RecentPart> parts, JobControl control) {
-        return TableRun.of(
-                task,
-                control,
-                memory,
-                run -> {
-                    for (RecentPart part : parts) {
-                        if (part.startNanos() <= task.endNanos()
-                                && part.endNanos() >= task.startNanos()) {
-                            run.visit(part);
-                        }
-                    }
-                });
+            Job job, Task.OfTables task, List<RecentPart> parts, JobControl control) {
+        List<RecentPart> wanted = new ArrayList<>();
+        long bytes = 0;
+        for (RecentPart part : parts) {
+            if (part.startNanos() <= task.endNanos() && part.endNanos() >= task.startNanos()) {
+                wanted.add(part);
+                bytes += bytes(part);
+            }
+        }
+        if (job.isSplittable() && bytes > MAX_SHARED_SCAN_BYTES) {
+            throw new SplitJobException("the partitions have about " + bytes + " bytes to scan");
+        }
+        return TableRun.of(task, control, memory, run -> wanted.forEach(run::visit));
+    }
+
+    private static long bytes(RecentPart part) {
+        return switch (part) {
+            case LivePart live -> live.spanCount() * SPAN_BYTES;
+            case BlockPart block -> block.meta().size();
+        };
     }
 
     /** Whether what the live-store has not read yet may be of the time that is asked for. */

@@ -49,7 +49,7 @@ public final class Querier implements JobRunner {
 
     @Override
     public JobResult run(Job job, JobControl control) {
-        if (job.scope() instanceof Scope.Partition) {
+        if (job.scope() instanceof Scope.Partitions) {
             return partitions.run(job, control);
         }
         return switch (job.task()) {
@@ -73,12 +73,12 @@ public final class Querier implements JobRunner {
                     visit(run, new Scope.StoredBlock(meta, 0, Integer.MAX_VALUE));
                 }
             }
-            case Scope.Partition partition -> throw notHere(partition);
+            case Scope.Partitions recent -> throw notHere(recent);
         }
     }
 
-    private static IllegalStateException notHere(Scope.Partition partition) {
-        return new IllegalStateException(partition.name() + " is not asked here");
+    private static IllegalStateException notHere(Scope.Partitions recent) {
+        return new IllegalStateException("only live-stores have " + recent.name());
     }
 
     private void visit(TableRun run, Scope.StoredBlock stored) {
@@ -110,7 +110,7 @@ public final class Querier implements JobRunner {
                     run.visit(store, meta);
                 }
             }
-            case Scope.Partition partition -> throw notHere(partition);
+            case Scope.Partitions recent -> throw notHere(recent);
         }
         return run.result();
     }

@@ -38,7 +38,7 @@ final class QueryFrontendProcess implements Composition {
                 server ->
                         JobServer.register(
                                 server, queue, config.server().grpcServerMaxRecvMsgSize()));
-        RecentSource recent = new RecentSource.Partitions(() -> owners.ownership().partitions());
+        RecentSource recent = new RecentSource.Partitions(owners::ownership);
         FrontendApi.add(shell, recent, blocks, queue, metrics);
         SharedState state =
                 new SharedState(

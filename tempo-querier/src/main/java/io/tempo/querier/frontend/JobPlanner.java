@@ -14,10 +14,10 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Cuts a query into jobs: one for each live part or partition of the span log, and one for some
- * neighbouring row groups of each block that overlaps the query's window. Small blocks, of which
- * there are many until they are compacted, share jobs: each job has its price, whatever it looks
- * at.
+ * Cuts a query into jobs: one for each live part or group of partitions of the span log, and one
+ * for some neighbouring row groups of each block that overlaps the query's window. Small blocks, of
+ * which there are many until they are compacted, share jobs: each job has its price, whatever it
+ * looks at.
  */
 final class JobPlanner {
 
@@ -104,9 +104,9 @@ final class JobPlanner {
                                 (from, to) -> new Scope.LocalBlock(block, from, to));
             }
         }
-        for (Scope.Partition partition : sources.partitions()) {
+        for (Scope.Partitions partitions : sources.partitions()) {
             // Whatever the window is: spans may come late, so nobody but a live-store knows.
-            jobs.add(PlannedJob.of(partition, tenant, task));
+            jobs.add(PlannedJob.of(partitions, tenant, task));
         }
         List<BlockMeta> whole = new ArrayList<>();
         for (BlockMeta meta : sources.blocks()) {

@@ -114,7 +114,7 @@ public final class JobQueue implements AutoCloseable {
         /** The job is done. */
         void succeed(JobResult result);
 
-        /** The question cannot be answered; the query fails. */
+        /** The job cannot be done; the query fails, unless it helps to split the job. */
         void fail(Throwable cause);
 
         /** The querier went away or did not answer; another one may do the job, a few times. */

@@ -6,6 +6,7 @@ import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
 
 import java.util.Comparator;
+import java.util.List;
 
 /**
  * A job, and what its query has to know of it.
@@ -29,8 +30,18 @@ record PlannedJob(Job job, String place, int rowGroup, long startNanos, long end
         return new PlannedJob(job, place, 0, Long.MIN_VALUE, Long.MAX_VALUE, 0);
     }
 
-    /** A job on a partition of the span log. */
-    static PlannedJob of(Scope.Partition partition, TenantId tenant, Task task) {
-        return ofAnyTime(new Job(tenant, task, partition), partition.name());
+    /** A job on partitions of the span log. */
+    static PlannedJob of(Scope.Partitions partitions, TenantId tenant, Task task) {
+        return ofAnyTime(new Job(tenant, task, partitions), partitions.name());
+    }
+
+    /** A job for each of its partitions; itself if it is on other data. */
+    List<PlannedJob> split() {
+        if (!(job.scope() instanceof Scope.Partitions all)) {
+            return List.of(this);
+        }
+        return all.numbers().stream()
+                .map(one -> of(new Scope.Partitions(one, all.stored()), job.tenant(), job.task()))
+                .toList();
     }
 }

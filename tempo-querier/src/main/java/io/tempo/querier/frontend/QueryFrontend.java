@@ -99,10 +99,10 @@ public final class QueryFrontend {
                 new QueryRun.Plan(
                         jobs,
                         job -> mayAdd(job, top),
-                        result -> {
+                        (job, result) -> {
                             Answer.Traces found = (Answer.Traces) result.answer();
                             found.traces().forEach(top::add);
-                            seen.add(found);
+                            seen.add(job.job().scope(), found);
                             session.hold(top.memoryBytes());
                         },
                         false,
@@ -185,7 +185,7 @@ public final class QueryFrontend {
                 new QueryRun.Plan(
                         plan(session, task, config.metrics().targetBytesPerJob()),
                         job -> true,
-                        result -> {
+                        (job, result) -> {
                             all.add(((Answer.Series) result.answer()).series());
                             session.hold(all.memoryBytes());
                         },
@@ -287,7 +287,7 @@ public final class QueryFrontend {
                 new QueryRun.Plan(
                         plan(session, task, config.search().targetBytesPerJob()),
                         job -> !full.getAsBoolean(),
-                        merge,
+                        (job, result) -> merge.accept(result),
                         true, // values are kept in order of first sight, up to a limit
                         () -> 0,
                         config.search().concurrentJobs(),

@@ -219,7 +219,7 @@ final class QueryReport implements Explanation {
                     case Scope.Live live -> "live data";
                     case Scope.LocalBlock local -> "local block";
                     case Scope.StoredBlock stored -> "stored block";
-                    case Scope.Partition partition -> "live-store";
+                    case Scope.Partitions partitions -> "live-store";
                     case Scope.Places several ->
                             switch (job.job().task()) {
                                 case Task.OfTables tables -> "stored blocks";

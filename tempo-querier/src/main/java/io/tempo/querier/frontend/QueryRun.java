@@ -1,11 +1,15 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.SplitJobException;
 
 import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -17,13 +21,14 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
  * The jobs of one query on their way: handed out in order to queriers that ask for them, done again
- * where that may help, and their results merged by the thread that waits for the answer.
+ * where that may help, and their results merged by the thread that waits for the answer. A job that
+ * partitions share is done again as one for each, so that none suffers from the trouble of another.
  *
  * <p>The lock guards the fields; the queue is only called without it. Thread-safe; {@link #await}
  * is for one thread.
@@ -47,12 +52,16 @@ final class QueryRun implements JobQueue.Source {
 
     private final ArrayDeque<Attempt> again = new ArrayDeque<>();
     private final PriorityQueue<Attempt> finished =
-            new PriorityQueue<>((a, b) -> Integer.compare(a.index, b.index));
-    private final boolean[] ended;
+            new PriorityQueue<>(Comparator.comparing(attempt -> attempt.position));
+
+    /** For each job of the plan, how many results are still to be merged: 1, unless it is split. */
+    private final int[] pending;
+
     private final SortedSet<String> unreadable = new TreeSet<>();
     private int next;
     private int nextInOrder;
     private long unmergedBytes;
+    private int jobs;
     private int completed;
     private int retried;
     private JobWork work = JobWork.NONE;
@@ -77,7 +86,8 @@ final class QueryRun implements JobQueue.Source {
      *
      * @param jobs in the order in which to hand them out
      * @param needed asked when a job's turn comes; if not, it is left out
-     * @param merge takes the results, in the order of the jobs if {@code inOrder}
+     * @param merge takes jobs, or those that they were split into, with their results; in the order
+     *     of the jobs if {@code inOrder}
      * @param floorNanos see {@link JobControl#floorNanos}
      * @param concurrency jobs at a time
      * @param attempts how often a job is tried that finds data unreadable or loses its querier
@@ -85,7 +95,7 @@ final class QueryRun implements JobQueue.Source {
     record Plan(
             List<PlannedJob> jobs,
             Predicate<PlannedJob> needed,
-            Consumer<JobResult> merge,
+            BiConsumer<PlannedJob, JobResult> merge,
             boolean inOrder,
             LongSupplier floorNanos,
             int concurrency,
@@ -94,13 +104,13 @@ final class QueryRun implements JobQueue.Source {
 
         /** Nothing to do. */
         private static final Plan OVER =
-                new Plan(List.of(), job -> false, result -> {}, false, () -> 0, 0, 0);
+                new Plan(List.of(), job -> false, (job, result) -> {}, false, () -> 0, 0, 0);
 
         /** All jobs begin as soon as there is room. */
         Plan(
                 List<PlannedJob> jobs,
                 Predicate<PlannedJob> needed,
-                Consumer<JobResult> merge,
+                BiConsumer<PlannedJob, JobResult> merge,
                 boolean inOrder,
                 LongSupplier floorNanos,
                 int concurrency,
@@ -127,8 +137,10 @@ final class QueryRun implements JobQueue.Source {
         this.queue = queue;
         this.query = query;
         this.incomplete = incomplete;
-        this.ended = new boolean[plan.jobs().size()];
-        this.released = Math.min(plan.headStart().jobs(), ended.length);
+        this.jobs = plan.jobs().size();
+        this.pending = new int[jobs];
+        Arrays.fill(pending, 1);
+        this.released = Math.min(plan.headStart().jobs(), pending.length);
     }
 
     // ---- handing out ----
@@ -152,10 +164,10 @@ final class QueryRun implements JobQueue.Source {
                     if (!room.isFor(job.job().isScan(), Set.of())) {
                         return null;
                     }
-                    attempt = new Attempt(next++, job, 1, new HashSet<>());
+                    attempt = new Attempt(new Position(next++, 0), job, 1, new HashSet<>());
                 } else {
                     completed++;
-                    ended[next++] = true;
+                    pending[next++] = 0;
                     query.explanation().skipped(job, "newer data has enough results");
                     changed.signalAll();
                 }
@@ -182,10 +194,26 @@ final class QueryRun implements JobQueue.Source {
         return null;
     }
 
+    /**
+     * Where a result stands in the order of merging.
+     *
+     * @param index of its job in the plan
+     * @param following how many results of that job come after it
+     */
+    private record Position(int index, int following) implements Comparable<Position> {
+
+        @Override
+        public int compareTo(Position other) {
+            return index != other.index
+                    ? Integer.compare(index, other.index)
+                    : Integer.compare(other.following, following);
+        }
+    }
+
     /** One go at a job. */
     private final class Attempt implements JobQueue.Assignment, JobControl {
 
-        private final int index;
+        private final Position position;
         private final PlannedJob job;
         private final int number;
         private final Set<JobQueue.Connection> tried;
@@ -193,8 +221,8 @@ final class QueryRun implements JobQueue.Source {
         private long bytes;
         private Runnable onCancel = () -> {};
 
-        Attempt(int index, PlannedJob job, int number, Set<JobQueue.Connection> tried) {
-            this.index = index;
+        Attempt(Position position, PlannedJob job, int number, Set<JobQueue.Connection> tried) {
+            this.position = position;
             this.job = job;
             this.number = number;
             this.tried = tried;
@@ -267,8 +295,28 @@ final class QueryRun implements JobQueue.Source {
         private void repeat(int attempt) {
             if (!stopped) {
                 retried++;
-                again.add(new Attempt(index, job, attempt, tried));
+                if (job().isSplittable()) {
+                    split(attempt, tried);
+                } else {
+                    again.add(new Attempt(position, job, attempt, tried));
+                }
             }
+        }
+
+        private void split(int attempt, Set<JobQueue.Connection> avoided) {
+            List<PlannedJob> parts = job.split();
+            pending[position.index] = parts.size();
+            jobs += parts.size() - 1;
+            for (int i = 0; i < parts.size(); i++) {
+                Position ofPart = new Position(position.index, parts.size() - 1 - i);
+                again.add(new Attempt(ofPart, parts.get(i), attempt, new HashSet<>(avoided)));
+            }
+        }
+
+        private boolean isMendedBySplit(Throwable cause) {
+            return job().isSplittable()
+                    && (cause instanceof SplitJobException
+                            || cause instanceof AnswerTooLargeException);
         }
 
         @Override
@@ -276,7 +324,9 @@ final class QueryRun implements JobQueue.Source {
             lock.lock();
             try {
                 underWay.remove(this);
-                if (!stopped) {
+                if (!stopped && isMendedBySplit(cause)) {
+                    split(number, Set.of());
+                } else if (!stopped) {
                     failure = cause;
                     stopped = true;
                 }
@@ -325,7 +375,7 @@ final class QueryRun implements JobQueue.Source {
     void await(JobQueue.Admission admission, Runnable merged) throws InterruptedException {
         admission.add(this);
         try {
-            if (released < ended.length) {
+            if (released < pending.length) {
                 merge(plan.headStart().nanos(), merged);
                 releaseAll();
             }
@@ -349,7 +399,7 @@ final class QueryRun implements JobQueue.Source {
                 // There may be room for further results.
                 queue.wakeUp();
             }
-            plan.merge().accept(attempt.result);
+            plan.merge().accept(attempt.job, attempt.result);
             query.explanation().done(attempt.job, attempt.result.work());
             merged.run();
         }
@@ -359,7 +409,7 @@ final class QueryRun implements JobQueue.Source {
     private void releaseAll() {
         lock.lock();
         try {
-            released = ended.length;
+            released = pending.length;
         } finally {
             lock.unlock();
         }
@@ -410,16 +460,16 @@ final class QueryRun implements JobQueue.Source {
     }
 
     private Attempt mergeable() {
-        while (nextInOrder < ended.length && ended[nextInOrder]) {
+        while (nextInOrder < pending.length && pending[nextInOrder] == 0) {
             nextInOrder++;
         }
         Attempt first = finished.peek();
-        if (first == null || plan.inOrder() && first.index != nextInOrder) {
+        if (first == null || plan.inOrder() && !isNext(first.position)) {
             return null;
         }
         finished.remove();
         unmergedBytes -= first.bytes;
-        ended[first.index] = true;
+        pending[first.position.index]--;
         JobWork done = first.result.work();
         work = work.plus(done);
         unreadable.addAll(done.unreadable());
@@ -427,6 +477,10 @@ final class QueryRun implements JobQueue.Source {
             completed++;
         }
         return first;
+    }
+
+    private boolean isNext(Position position) {
+        return position.index == nextInOrder && position.following == pending[nextInOrder] - 1;
     }
 
     /**
@@ -437,8 +491,8 @@ final class QueryRun implements JobQueue.Source {
         lock.lock();
         try {
             long from = Long.MIN_VALUE;
-            for (int i = 0; i < ended.length; i++) {
-                if (!ended[i]) {
+            for (int i = 0; i < pending.length; i++) {
+                if (pending[i] > 0) {
                     from = Math.max(from, plan.jobs().get(i).endNanos());
                 }
             }
@@ -452,8 +506,7 @@ final class QueryRun implements JobQueue.Source {
     Progress progress() {
         lock.lock();
         try {
-            return new Progress(
-                    ended.length, completed, work.withUnreadable(List.copyOf(unreadable)));
+            return new Progress(jobs, completed, work.withUnreadable(List.copyOf(unreadable)));
         } finally {
             lock.unlock();
         }

@@ -1,6 +1,7 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentPartitions;
@@ -15,7 +16,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.IntStream;
 
 /**
  * Where recent data of one tenant lies, and which stored blocks are to be read beside it.
@@ -27,9 +27,12 @@ import java.util.stream.IntStream;
  */
 record RecentPlaces(
         List<RecentPart> parts,
-        List<Scope.Partition> partitions,
+        List<Scope.Partitions> partitions,
         List<BlockMeta> blocks,
         List<String> missing) {
+
+    /** Of one job. If it is split, so many results may have to wait to be merged. */
+    private static final int MOST_PARTITIONS = 32;
 
     /** What a view has, and the blocks that it does not have. */
     static RecentPlaces of(RecentView view, TenantBlocks listed) {
@@ -68,12 +71,12 @@ record RecentPlaces(
     }
 
     /** All blocks, and of the partitions what is not in them. */
-    static RecentPlaces of(int partitions, TenantBlocks listed, Instant now) {
+    static RecentPlaces of(PartitionOwnership owners, TenantBlocks listed, Instant now) {
         StoredBlocks stored = stored(listed, now.minus(RecentPartitions.KEPT_AT_MOST));
         return new RecentPlaces(
                 List.of(),
-                IntStream.range(0, partitions)
-                        .mapToObj(p -> new Scope.Partition(p, stored))
+                owners.groups(MOST_PARTITIONS).stream()
+                        .map(group -> new Scope.Partitions(group, stored))
                         .toList(),
                 listed.live(),
                 List.of());
@@ -83,9 +86,7 @@ record RecentPlaces(
     RecentPlaces onlyRecent(List<RecentPart> some) {
         return new RecentPlaces(
                 parts.stream().filter(some::contains).toList(),
-                partitions.stream()
-                        .map(p -> new Scope.Partition(p.partition(), StoredBlocks.NONE))
-                        .toList(),
+                partitions.stream().map(Scope.Partitions::withStoredSpans).toList(),
                 List.of(),
                 missing);
     }

@@ -1,8 +1,8 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.recent.RecentData;
 
-import java.util.OptionalInt;
 import java.util.function.Supplier;
 
 /** Where a query-frontend's recent data is. */
@@ -12,9 +12,9 @@ public sealed interface RecentSource {
     record InProcess(RecentData data) implements RecentSource {}
 
     /**
-     * In live-stores, by partition of the span log. Queriers know which of them has which.
+     * In live-stores, by partition of the span log. Queriers choose which of them to ask.
      *
-     * @param count how many partitions there are; empty while that is not known
+     * @param owners says how many partitions there are, and which may share a job
      */
-    record Partitions(Supplier<OptionalInt> count) implements RecentSource {}
+    record Partitions(Supplier<PartitionOwnership> owners) implements RecentSource {}
 }

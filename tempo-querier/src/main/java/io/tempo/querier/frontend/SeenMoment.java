@@ -2,6 +2,7 @@ package io.tempo.querier.frontend;
 
 import io.tempo.core.recent.RecentView;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.Scope;
 
 import java.util.List;
 
@@ -18,14 +19,14 @@ final class SeenMoment {
     SeenMoment(List<Sources> sources) {
         for (Sources s : sources) {
             earliest = Math.min(earliest, s.moment());
-            unanswered += s.partitions().size();
+            unanswered += s.partitions().stream().mapToInt(Scope::partitionCount).sum();
         }
     }
 
-    void add(Answer.Traces answer) {
+    void add(Scope scope, Answer.Traces answer) {
         if (answer.moment() > 0) {
             earliest = Math.min(earliest, answer.moment());
-            unanswered--;
+            unanswered -= scope.partitionCount();
         }
     }
 

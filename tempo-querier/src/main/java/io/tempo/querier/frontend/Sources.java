@@ -1,6 +1,7 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.recent.RecentPart;
@@ -14,7 +15,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.function.Predicate;
 
 /**
@@ -49,10 +49,10 @@ final class Sources implements AutoCloseable {
             case RecentSource.Partitions partitions -> {
                 KnownBlocks known = blocks.known(tenant);
                 TenantBlocks listed = known.blocks();
-                OptionalInt count = partitions.count().get();
+                PartitionOwnership owners = partitions.owners().get();
                 RecentPlaces places =
-                        count.isPresent()
-                                ? RecentPlaces.of(count.getAsInt(), listed, now)
+                        owners.partitions().isPresent()
+                                ? RecentPlaces.of(owners, listed, now)
                                 : RecentPlaces.unknown(listed);
                 yield new Sources(tenant, known, places, Optional.empty());
             }
@@ -90,7 +90,7 @@ final class Sources implements AutoCloseable {
     }
 
     /** Partitions of the span log to ask for what is in none of the blocks. */
-    List<Scope.Partition> partitions() {
+    List<Scope.Partitions> partitions() {
         return places.partitions();
     }
 

@@ -15,7 +15,6 @@ import io.tempo.core.storage.TenantBlocks;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SpanFilter;
-import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceOutline;
 import io.tempo.querier.job.TracePlace;
@@ -26,7 +25,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -123,10 +121,10 @@ final class TraceLookup {
                     session,
                     rest,
                     r -> r.shard.job(new Task.ReadOutline(query.id(), filter, r.begin, most)),
-                    (r, answer) -> {
+                    (shard, answer) -> {
                         Answer.Outline found = (Answer.Outline) answer;
                         outline.add(found.spans());
-                        found.next().ifPresent(next -> further.add(new OutlineRest(r.shard, next)));
+                        found.next().ifPresent(next -> further.add(new OutlineRest(shard, next)));
                         session.hold(outline.memoryBytes(), maxBytes);
                     });
             isCut |= outline.arrange(maxSpans);
@@ -143,7 +141,7 @@ final class TraceLookup {
     record Places(
             Sources sources,
             List<RecentPart> recent,
-            List<Scope.Partition> partitions,
+            List<Scope.Partitions> partitions,
             List<BlockMeta> blocks) {
 
         /** More than this many parts of one trace cannot be in them; a partition may have any. */
@@ -165,8 +163,8 @@ final class TraceLookup {
                 Scope recent = new Scope.Places(p.recent(), List.of());
                 shards.add(new TraceShard(tenant, recent, "recent data"));
             }
-            for (Scope.Partition partition : p.partitions()) {
-                shards.add(new TraceShard(tenant, partition, partition.name()));
+            for (Scope.Partitions partitions : p.partitions()) {
+                shards.add(new TraceShard(tenant, partitions, partitions.name()));
             }
             for (int from = 0; from < p.blocks().size(); from += perJob) {
                 List<BlockMeta> some =
@@ -242,13 +240,13 @@ final class TraceLookup {
                     session,
                     rest,
                     r -> r.shard.job(new Task.ReadTrace(id, filter, r.begin, most)),
-                    (r, answer) -> {
+                    (shard, answer) -> {
                         Answer.Spans found = (Answer.Spans) answer;
                         combiner.add(found.spans());
                         if (found.isFiltered()) {
                             isFiltered.set(true);
                         }
-                        found.next().ifPresent(next -> further.add(new Rest(r.shard, next)));
+                        found.next().ifPresent(next -> further.add(new Rest(shard, next)));
                         hold.accept(combiner.bytes());
                     });
             rest = further.stream().filter(r -> combiner.takesFrom(r.begin)).toList();
@@ -266,20 +264,22 @@ final class TraceLookup {
         return Math.max(1, Math.min(jobs, queue.slots()));
     }
 
-    /** Asks one job for each of some things, and takes the answers in their order. */
+    /**
+     * Asks one job for each of some things, and takes the answers in their order: several of a job
+     * that was split.
+     */
     private <T> void ask(
             QuerySession session,
             List<T> about,
             Function<T, PlannedJob> job,
-            BiConsumer<T, Answer> found)
+            BiConsumer<TraceShard, Answer> found)
             throws InterruptedException {
-        Iterator<T> next = about.iterator();
         int concurrent = config.traceById().concurrentShards();
         session.run(
                 new QueryRun.Plan(
                         about.stream().map(job).toList(),
                         each -> true,
-                        result -> found.accept(next.next(), result.answer()),
+                        (done, result) -> found.accept(TraceShard.of(done), result.answer()),
                         true,
                         () -> 0,
                         concurrent == 0 ? Integer.MAX_VALUE : concurrent,
@@ -299,13 +299,11 @@ final class TraceLookup {
     /**
      * Where blocks are not asked, what is in them is wanted from live-stores that still have it.
      */
-    private static List<Scope.Partition> partitions(Sources sources, TraceQuery query) {
+    private static List<Scope.Partitions> partitions(Sources sources, TraceQuery query) {
         return switch (query.where()) {
             case EVERYWHERE -> sources.partitions();
             case RECENT_ONLY ->
-                    sources.partitions().stream()
-                            .map(p -> new Scope.Partition(p.partition(), StoredBlocks.NONE))
-                            .toList();
+                    sources.partitions().stream().map(Scope.Partitions::withStoredSpans).toList();
             case BLOCKS_ONLY -> List.of();
         };
     }

@@ -15,6 +15,11 @@ import java.util.UUID;
  */
 record TraceShard(TenantId tenant, Scope scope, String name) {
 
+    /** The places that a job has asked. */
+    static TraceShard of(PlannedJob planned) {
+        return new TraceShard(planned.job().tenant(), planned.job().scope(), planned.place());
+    }
+
     PlannedJob job(Task.OfTraces task) {
         return PlannedJob.ofAnyTime(new Job(tenant, task, scope), name);
     }

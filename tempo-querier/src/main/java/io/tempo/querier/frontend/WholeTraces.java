@@ -13,6 +13,7 @@ import io.tempo.querier.job.TableVisitor;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -32,6 +33,9 @@ final class WholeTraces {
     /** Traces that are looked for at a time. */
     private static final int BATCH = 64;
 
+    /** And if they are close in time, so that few more blocks are asked for each. */
+    private static final int CLOSE_BATCH = 1024;
+
     /** Bytes of memory for one of an encoded trace while it is decoded and made into columns. */
     private static final long MEMORY_FACTOR = 8;
 
@@ -49,8 +53,9 @@ final class WholeTraces {
     List<TraceMatch> of(List<TraceMatch> matches) throws InterruptedException {
         long matchBytes = matches.stream().mapToLong(TraceMatch::memoryBytes).sum();
         List<TraceMatch> traces = new ArrayList<>();
-        for (int from = 0; from < matches.size(); from += BATCH) {
-            List<TraceMatch> some = matches.subList(from, Math.min(matches.size(), from + BATCH));
+        for (int from = 0; from < matches.size(); ) {
+            List<TraceMatch> some = batch(matches.subList(from, matches.size()));
+            from += some.size();
             Map<TraceId, List<TraceShard>> split = split(some);
             for (TraceMatch match : some) {
                 List<TraceShard> shards = split.get(match.traceId());
@@ -64,6 +69,16 @@ final class WholeTraces {
         traces.sort(task.order().comparator());
         int most = task.limits().traces();
         return traces.size() > most ? List.copyOf(traces.subList(0, most)) : traces;
+    }
+
+    /** The first matches, which are looked for together: each batch costs a round of jobs. */
+    private static List<TraceMatch> batch(List<TraceMatch> matches) {
+        List<TraceMatch> many = matches.subList(0, Math.min(matches.size(), CLOSE_BATCH));
+        LongSummaryStatistics starts =
+                many.stream().mapToLong(TraceMatch::startNanos).summaryStatistics();
+        return starts.getMax() - starts.getMin() <= REACH_NANOS
+                ? many
+                : matches.subList(0, Math.min(matches.size(), BATCH));
     }
 
     private Map<TraceId, List<TraceShard>> split(List<TraceMatch> matches)

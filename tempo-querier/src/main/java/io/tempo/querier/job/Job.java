@@ -15,6 +15,11 @@ public record Job(TenantId tenant, Task task, Scope scope) {
      * wait: for a live-store, or for a few pages.
      */
     public boolean isScan() {
-        return task instanceof Task.OfTables && !(scope instanceof Scope.Partition);
+        return task instanceof Task.OfTables && !(scope instanceof Scope.Partitions);
+    }
+
+    /** Whether several partitions share it, which could have a job each. */
+    public boolean isSplittable() {
+        return scope.partitionCount() > 1;
     }
 }

@@ -5,7 +5,9 @@ import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 
+import java.util.Collections;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * The data that a job looks at. Recent parts are those of a view that stays open until the query
@@ -20,9 +22,14 @@ public sealed interface Scope {
             case Live live -> true;
             case LocalBlock local -> true;
             case StoredBlock stored -> false;
-            case Partition partition -> false;
+            case Partitions partitions -> false;
             case Places places -> !places.recent().isEmpty();
         };
+    }
+
+    /** How many partitions of the span log it has; 0 if it is other data. */
+    default int partitionCount() {
+        return this instanceof Partitions partitions ? partitions.numbers().size() : 0;
     }
 
     /** Spans in memory. */
@@ -45,22 +52,39 @@ public sealed interface Scope {
     record StoredBlock(BlockMeta meta, int fromRowGroup, int toRowGroup) implements Scope {}
 
     /**
-     * Recent data of one partition of the span log.
+     * Recent data of partitions of the span log. Those of the same live-stores share a job, unless
+     * that ends with a {@link SplitJobException}.
      *
+     * @param numbers at least one
      * @param stored blocks that the query reads from object storage, or that were compacted into
      *     such: what is in them is left out
      */
-    record Partition(int partition, StoredBlocks stored) implements Scope {
+    record Partitions(List<Integer> numbers, StoredBlocks stored) implements Scope {
 
-        public Partition {
-            if (partition < 0) {
-                throw new IllegalArgumentException("partition " + partition + " is negative");
+        public Partitions {
+            numbers = List.copyOf(numbers);
+            if (numbers.isEmpty() || Collections.min(numbers) < 0) {
+                throw new IllegalArgumentException(
+                        "expected one or more partitions, none negative; got " + numbers);
             }
         }
 
-        /** As it is named in reports and errors. */
+        /** A single partition. */
+        public Partitions(int number, StoredBlocks stored) {
+            this(List.of(number), stored);
+        }
+
+        /** The same partitions with all that their live-stores have, stored or not. */
+        public Partitions withStoredSpans() {
+            return new Partitions(numbers, StoredBlocks.NONE);
+        }
+
+        /** As they are named in reports and errors. */
         public String name() {
-            return "partition " + partition + " of the span log";
+            String noun = numbers.size() == 1 ? "partition " : "partitions ";
+            return numbers.stream()
+                    .map(String::valueOf)
+                    .collect(Collectors.joining(", ", noun, " of the span log"));
         }
     }
 

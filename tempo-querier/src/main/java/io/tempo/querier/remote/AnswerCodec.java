@@ -22,6 +22,7 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.TraceOutline;
 import io.tempo.querier.job.TracePlace;
 
@@ -76,9 +77,10 @@ final class AnswerCodec {
     private static TracesAnswer traces(Answer.Traces traces) {
         TracesAnswer.Builder list = TracesAnswer.newBuilder().setMoment(traces.moment());
         for (TraceMatch match : traces.traces()) {
+            // The first span set need not travel twice, as it does to clients.
             list.addMatches(
                     TracesAnswer.Match.newBuilder()
-                            .setTrace(match.toProto(true))
+                            .setTrace(match.toProto(true).toBuilder().clearSpanSet())
                             .setDurationNanos(match.durationNanos()));
         }
         return list.build();
@@ -120,8 +122,12 @@ final class AnswerCodec {
      * The result that a message is.
      *
      * @throws IllegalArgumentException if it is none of the job's
+     * @throws SplitJobException if it is of fewer partitions than the job
      */
     static JobResult decode(JobDone done, Job job) {
+        if (job.isSplittable() && done.getPartitions() != job.scope().partitionCount()) {
+            throw new SplitJobException("an older version has answered for one partition");
+        }
         JobWorkMessage work = done.getWork();
         return new JobResult(
                 answer(done, job),

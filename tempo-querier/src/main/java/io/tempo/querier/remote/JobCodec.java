@@ -32,6 +32,7 @@ import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.job.Task;
 
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
@@ -87,11 +88,7 @@ final class JobCodec {
                         .forEach(meta -> blocks.addMetas(BlockMetaCodec.encode(meta, message)));
                 message.setBlocks(blocks);
             }
-            case Scope.Partition recent ->
-                    message.setPartition(
-                            PartitionMessage.newBuilder()
-                                    .setPartition(recent.partition())
-                                    .setStored(recent.stored().toBytes()));
+            case Scope.Partitions recent -> message.setPartition(partitions(recent));
             case Scope.Places places -> throw recent();
             case Scope.Live live -> throw recent();
             case Scope.LocalBlock local -> throw recent();
@@ -299,11 +296,23 @@ final class JobCodec {
                             message.getBlocks().getMetasList().stream()
                                     .map(meta -> BlockMetaCodec.decode(meta, message))
                                     .toList());
-            case PARTITION ->
-                    new Scope.Partition(
-                            message.getPartition().getPartition(),
-                            StoredBlocks.of(message.getPartition().getStored()));
+            case PARTITION -> partitions(message.getPartition());
             case SCOPE_NOT_SET -> throw new IllegalArgumentException("a job without a scope");
         };
+    }
+
+    private static PartitionMessage partitions(Scope.Partitions scope) {
+        List<Integer> numbers = scope.numbers();
+        return PartitionMessage.newBuilder()
+                .setPartition(numbers.getFirst())
+                .addAllFurtherPartitions(numbers.subList(1, numbers.size()))
+                .setStored(scope.stored().toBytes())
+                .build();
+    }
+
+    private static Scope.Partitions partitions(PartitionMessage message) {
+        List<Integer> numbers = new ArrayList<>(message.getFurtherPartitionsList());
+        numbers.addFirst(message.getPartition());
+        return new Scope.Partitions(numbers, StoredBlocks.of(message.getStored()));
     }
 }

@@ -12,6 +12,7 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.SplitJobException;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +53,8 @@ record JobExecution(int maxMessageBytes) {
         }
         try {
             JobDone.Builder done =
-                    AnswerCodec.encode(work.run(job, new Bounded(control, maxMessageBytes)));
+                    AnswerCodec.encode(work.run(job, new Bounded(control, maxMessageBytes)))
+                            .setPartitions(job.scope().partitionCount());
             int bytes = done.buildPartial().getSerializedSize();
             return bytes <= maxMessageBytes
                     ? new Outcome.Done(done)
@@ -64,6 +66,8 @@ record JobExecution(int maxMessageBytes) {
                                     + " for less");
         } catch (CancellationException e) {
             return failure(JobFailureKind.LOST, "the job was cancelled");
+        } catch (SplitJobException e) {
+            return failure(JobFailureKind.SPLIT, e.getMessage());
         } catch (RecentPartitions.NotOwnedException e) {
             return failure(JobFailureKind.NOT_OWNED, e.getMessage());
         } catch (TraceQlEvaluationException e) {

@@ -13,6 +13,7 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.Task;
 
 import java.io.IOException;
@@ -29,14 +30,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** The calls to live-stores for one job on a partition. For one thread. */
+/** The calls to live-stores for one job on partitions. For one thread. */
 final class LiveStoreCalls implements AutoCloseable {
 
     private static final long CANCEL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final LiveStoreClient client;
     private final Job job;
-    private final Scope.Partition scope;
+    private final Scope.Partitions scope;
     private final JobControl control;
     private final RecentJob message;
     private final Queue<LiveStoreMember> candidates;
@@ -58,7 +59,7 @@ final class LiveStoreCalls implements AutoCloseable {
             RecentJob message) {
         this.client = client;
         this.job = job;
-        this.scope = (Scope.Partition) job.scope();
+        this.scope = (Scope.Partitions) job.scope();
         this.control = control;
         this.candidates = new ArrayDeque<>(candidates);
         this.message = message;
@@ -173,6 +174,8 @@ final class LiveStoreCalls implements AutoCloseable {
         JobResult result;
         try {
             result = AnswerCodec.decode(outcome.getDone(), job);
+        } catch (SplitJobException e) {
+            throw e;
         } catch (RuntimeException e) {
             problem(member, "an answer that is none: " + e.getMessage());
             return false;
@@ -193,8 +196,14 @@ final class LiveStoreCalls implements AutoCloseable {
         switch (reason.getKind()) {
             case NOT_EVALUABLE -> throw new TraceQlEvaluationException(reason.getMessage());
             case TOO_LARGE -> throw new AnswerTooLargeException(reason.getMessage());
-            // It has moved to somebody who is not known yet.
-            case NOT_OWNED -> client.misplaced();
+            case SPLIT -> throw new SplitJobException(reason.getMessage());
+            case NOT_OWNED -> {
+                // It has moved to somebody who is not known yet.
+                client.misplaced();
+                if (job.isSplittable()) {
+                    throw new SplitJobException(reason.getMessage());
+                }
+            }
             case INTERNAL, LOST, UNRECOGNIZED -> problem(member, reason.getMessage());
         }
     }

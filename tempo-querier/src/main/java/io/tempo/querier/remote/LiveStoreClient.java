@@ -22,6 +22,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceOutline;
 
@@ -123,10 +124,13 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
 
     @Override
     public JobResult run(Job job, JobControl control) {
-        if (!(job.scope() instanceof Scope.Partition scope)) {
+        if (!(job.scope() instanceof Scope.Partitions scope)) {
             throw new IllegalArgumentException("live-stores are asked for partitions only");
         }
-        List<LiveStoreMember> candidates = candidates(scope.partition());
+        List<LiveStoreMember> candidates = candidates(scope.numbers());
+        if (candidates.isEmpty() && job.isSplittable()) {
+            throw new SplitJobException("no live-store has all " + scope.name());
+        }
         if (candidates.isEmpty()) {
             ownersDoubtful.run();
             return nothing(job, control, scope.name() + " has no live-store");
@@ -163,12 +167,14 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
     /**
      * Whom to ask, in this order. Without a preference partitions differ, which spreads the work.
      */
-    private List<LiveStoreMember> candidates(int partition) {
-        List<LiveStoreMember> all = new ArrayList<>(owners.get().of(partition));
+    private List<LiveStoreMember> candidates(List<Integer> partitions) {
+        PartitionOwnership known = owners.get();
+        List<LiveStoreMember> all = new ArrayList<>(known.of(partitions.getFirst()));
+        partitions.forEach(partition -> all.retainAll(known.of(partition)));
         if (all.isEmpty()) {
             return all;
         }
-        Collections.rotate(all, -(partition % all.size()));
+        Collections.rotate(all, -(partitions.getFirst() % all.size()));
         String zone = settings.preferredZone();
         Comparator<LiveStoreMember> order =
                 Comparator.comparing((LiveStoreMember m) -> isAvoided(m.address()))

@@ -12,6 +12,7 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.config.ConfigLoader;
 import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -53,7 +54,6 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
@@ -125,9 +125,9 @@ public final class FrontendKit {
     }
 
     /** A frontend that lists no block yet, beside the span log. */
-    public static FrontendKit overPartitions(Supplier<OptionalInt> count, String... yaml)
+    public static FrontendKit overPartitions(Supplier<PartitionOwnership> owners, String... yaml)
             throws IOException {
-        return new FrontendKit(new RecentSource.Partitions(count), 1L << 30, yaml);
+        return new FrontendKit(new RecentSource.Partitions(owners), 1L << 30, yaml);
     }
 
     private FrontendKit(RecentSource recent, long answerBytes, String... yaml) throws IOException {
@@ -330,6 +330,18 @@ public final class FrontendKit {
         return frontend.search(query(), search(query, 10), PartialAnswers.unwanted())
                 .work()
                 .unreadable();
+    }
+
+    /** How many jobs a metrics query over all data takes. */
+    public long metricsJobs() throws InterruptedException {
+        return frontend.metrics(query(), series("{ } | rate()"), 0, PartialAnswers.unwanted())
+                .work()
+                .jobs();
+    }
+
+    /** Up to when a search has seen all that arrived; 0 if it cannot say. */
+    public long seenMoment() throws InterruptedException {
+        return frontend.search(query(), search("{ }", 1), PartialAnswers.unwanted()).moment();
     }
 
     /** A search that somebody waits for until {@code gone}. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
+import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.BlockList;
 import io.tempo.querier.job.Scope;
@@ -26,7 +27,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 
@@ -85,7 +85,7 @@ final class JobPlannerProperties {
         Sources sources =
                 Sources.open(
                         TenantId.SINGLE_TENANT,
-                        new RecentSource.Partitions(() -> OptionalInt.of(0)),
+                        new RecentSource.Partitions(() -> PartitionOwnership.withoutOwners(0)),
                         list,
                         Instant.ofEpochSecond(WINDOW_END));
         SearchTask task =

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.querier.Querier;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
@@ -18,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -125,7 +125,7 @@ final class JobQueueTest {
 
     @Test
     void aQuerierHasNoMoreScansThanItTakes() throws Exception {
-        kit = FrontendKit.overPartitions(() -> OptionalInt.of(3));
+        kit = FrontendKit.overPartitions(() -> PartitionOwnership.withoutOwners(3));
         kit.list(0);
         kit.list(1);
         kit.list(2);

@@ -100,7 +100,7 @@ final class QueriesAtOnceTest {
                                             .mapToObj(i -> job(i, random.nextInt(3)))
                                             .toList(),
                                     job -> true,
-                                    result -> merged.add(index(result)),
+                                    (job, result) -> merged.add(index(result)),
                                     inOrder,
                                     () -> 0,
                                     1 + random.nextInt(8),
@@ -117,7 +117,7 @@ final class QueriesAtOnceTest {
                     switch (kind) {
                         case 0 -> new Scope.Live(null);
                         case 1 -> new Scope.StoredBlock(null, 0, 1);
-                        default -> new Scope.Partition(index, StoredBlocks.NONE);
+                        default -> new Scope.Partitions(index, StoredBlocks.NONE);
                     };
             Task task = new Task.FindTraces(List.of(new TraceId(number + 1, index)));
             return PlannedJob.ofAnyTime(new Job(new TenantId("t"), task, scope), "a place");

@@ -10,6 +10,7 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.Task;
 
@@ -42,7 +43,11 @@ final class QueryRunTest {
     private final LinkedBlockingQueue<JobQueue.Assignment> given = new LinkedBlockingQueue<>();
 
     /** By the thread of the query. */
-    private final List<JobResult> merged = new CopyOnWriteArrayList<>();
+    private final List<Job> merged = new CopyOnWriteArrayList<>();
+
+    private void merge(PlannedJob job, JobResult result) {
+        merged.add(job.job());
+    }
 
     private static PlannedJob job(Scope scope) {
         return PlannedJob.ofAnyTime(
@@ -51,7 +56,7 @@ final class QueryRunTest {
 
     private static List<PlannedJob> jobs(int count) {
         return IntStream.range(0, count)
-                .mapToObj(i -> job(new Scope.Partition(i, StoredBlocks.NONE)))
+                .mapToObj(i -> job(new Scope.Partitions(i, StoredBlocks.NONE)))
                 .toList();
     }
 
@@ -74,12 +79,11 @@ final class QueryRunTest {
     @Test
     void aJobIsDoneAgainHoweverManyResultsWaitForIt() throws Exception {
         int count = 200;
-        List<JobResult> merged = new ArrayList<>();
         queue.connect(100, new TestWorker(given::add));
         CompletableFuture<Void> query =
                 run(
                         new QueryRun.Plan(
-                                jobs(count), job -> true, merged::add, true, () -> 0, count, 2));
+                                jobs(count), job -> true, this::merge, true, () -> 0, count, 2));
         JobQueue.Assignment first = given.take();
         for (int i = 0; i < 64; i++) { // as many as may wait to be merged
             given.take().succeed(DONE);
@@ -103,13 +107,31 @@ final class QueryRunTest {
         assertThat(merged).hasSize(count);
     }
 
+    @Test
+    void thePartsOfASplitJobAreMergedInItsPlace() throws Exception {
+        queue.connect(100, new TestWorker(given::add));
+        List<PlannedJob> single = jobs(5);
+        PlannedJob shared = job(new Scope.Partitions(List.of(1, 2, 3), StoredBlocks.NONE));
+        List<PlannedJob> jobs = List.of(single.getFirst(), shared, single.getLast());
+        CompletableFuture<Void> query =
+                run(new QueryRun.Plan(jobs, job -> true, this::merge, true, () -> 0, 9, 1));
+        List<JobQueue.Assignment> planned = List.of(given.take(), given.take(), given.take());
+        planned.get(0).succeed(DONE);
+        planned.get(1).fail(new SplitJobException("too much data"));
+        planned.get(2).succeed(DONE);
+        List<JobQueue.Assignment> parts = List.of(given.take(), given.take(), given.take());
+        parts.reversed().forEach(part -> part.succeed(DONE));
+        query.join();
+        assertThat(merged).isEqualTo(single.stream().map(PlannedJob::job).toList());
+    }
+
     private CompletableFuture<Void> runWithHeadStart(long nanos, Predicate<PlannedJob> needed) {
         queue.connect(100, new TestWorker(given::add));
         return run(
                 new QueryRun.Plan(
                         jobs(50),
                         needed,
-                        merged::add,
+                        this::merge,
                         false,
                         () -> 0,
                         50,
@@ -174,7 +196,7 @@ final class QueryRunTest {
         One sick = new One();
         One healthy = new One();
         CompletableFuture<Void> query =
-                run(new QueryRun.Plan(jobs(3), job -> true, result -> {}, false, () -> 0, 3, 3));
+                run(new QueryRun.Plan(jobs(3), job -> true, (_, _) -> {}, false, () -> 0, 3, 3));
         JobQueue.Assignment unlucky = sick.jobs.take();
         JobQueue.Assignment other = healthy.jobs.take();
         unlucky.succeed(UNREADABLE);
@@ -197,7 +219,7 @@ final class QueryRunTest {
         One staying = new One();
         One leaving = new One();
         CompletableFuture<Void> query =
-                run(new QueryRun.Plan(jobs(2), job -> true, result -> {}, false, () -> 0, 2, 2));
+                run(new QueryRun.Plan(jobs(2), job -> true, (_, _) -> {}, false, () -> 0, 2, 2));
         JobQueue.Assignment unlucky = staying.jobs.take();
         JobQueue.Assignment last = leaving.jobs.take();
         unlucky.lost("no reason");
@@ -219,7 +241,7 @@ final class QueryRunTest {
         CompletableFuture<Boolean> freeAtTheEnd =
                 run(
                                 new QueryRun.Plan(
-                                        jobs, job -> true, result -> {}, false, () -> 0, 2, 2),
+                                        jobs, job -> true, (_, _) -> {}, false, () -> 0, 2, 2),
                                 FrontendKit.query(gone, Duration.ZERO))
                         .handle((nothing, failure) -> viewIsFree.get());
         JobQueue.Assignment onView = given.take();

@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.RecentData;
@@ -28,7 +29,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 
@@ -68,7 +68,8 @@ class SourcesTest {
     }
 
     private List<String> missing(TenantId tenant) {
-        RecentSource recent = new RecentSource.Partitions(() -> OptionalInt.of(1));
+        RecentSource recent =
+                new RecentSource.Partitions(() -> PartitionOwnership.withoutOwners(1));
         try (Sources sources = Sources.open(tenant, recent, blocks, clock.instant())) {
             return sources.missing();
         }
@@ -152,7 +153,8 @@ class SourcesTest {
         UUID alive = new UUID(1, 2);
         blocks.add(A, block(alive, 0));
         blocks.add(A, block(new UUID(2, 1), 1, gone));
-        RecentSource recent = new RecentSource.Partitions(() -> OptionalInt.of(1));
+        RecentSource recent =
+                new RecentSource.Partitions(() -> PartitionOwnership.withoutOwners(1));
         try (Sources sources = Sources.open(A, recent, blocks, clock.instant())) {
             StoredBlocks stored = sources.partitions().getFirst().stored();
             assertThat(stored.contains(gone)).isTrue();

@@ -26,7 +26,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -156,7 +155,7 @@ final class LargeTracesTest {
 
     @Test
     void aLiveStoresTraceThatFitsInNoMessageComesWhole() throws Exception {
-        FrontendKit kit = FrontendKit.overPartitions(() -> OptionalInt.of(1));
+        FrontendKit kit = FrontendKit.overPartitions(() -> PartitionOwnership.withoutOwners(1));
         int spans = 500;
         TestLiveStore store =
                 new TestLiveStore(

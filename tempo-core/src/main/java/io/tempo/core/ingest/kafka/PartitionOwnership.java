@@ -1,6 +1,10 @@
 package io.tempo.core.ingest.kafka;
 
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 
 /**
@@ -17,6 +21,11 @@ public record PartitionOwnership(List<List<LiveStoreMember>> owners) {
         owners = owners.stream().map(List::copyOf).toList();
     }
 
+    /** A span log of so many partitions, of whose live-stores nothing is known. */
+    public static PartitionOwnership withoutOwners(int partitions) {
+        return new PartitionOwnership(Collections.nCopies(partitions, List.of()));
+    }
+
     /** How many partitions the span log has; empty while that is not known. */
     public OptionalInt partitions() {
         return owners.isEmpty() ? OptionalInt.empty() : OptionalInt.of(owners.size());
@@ -25,5 +34,27 @@ public record PartitionOwnership(List<List<LiveStoreMember>> owners) {
     /** The live-stores that have a partition; none for one that is not known. */
     public List<LiveStoreMember> of(int partition) {
         return partition < owners.size() ? owners.get(partition) : List.of();
+    }
+
+    /**
+     * All partitions, in groups of those that have the same live-stores. One that has none is
+     * alone.
+     *
+     * @param most partitions of a group, at least 1
+     */
+    public List<List<Integer>> groups(int most) {
+        List<List<Integer>> groups = new ArrayList<>();
+        Map<List<LiveStoreMember>, List<Integer>> latest = new HashMap<>();
+        for (int partition = 0; partition < owners.size(); partition++) {
+            List<LiveStoreMember> members = owners.get(partition);
+            List<Integer> group = latest.get(members);
+            if (group == null || group.size() == most || members.isEmpty()) {
+                group = new ArrayList<>();
+                groups.add(group);
+                latest.put(members, group);
+            }
+            group.add(partition);
+        }
+        return groups;
     }
 }

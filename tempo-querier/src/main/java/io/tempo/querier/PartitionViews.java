@@ -1,0 +1,83 @@
+package io.tempo.querier;
+
+import io.tempo.core.model.TenantId;
+import io.tempo.core.recent.RecentPart;
+import io.tempo.core.recent.RecentPartitions;
+import io.tempo.core.recent.RecentPartitions.NotOwnedException;
+import io.tempo.core.recent.RecentView;
+import io.tempo.querier.job.Scope;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The views of all partitions of a job, read as one. For one thread. */
+final class PartitionViews implements AutoCloseable {
+
+    private final List<RecentView> views = new ArrayList<>();
+    private Duration lag = Duration.ZERO;
+
+    private PartitionViews() {}
+
+    /** Opens all of them, or none. */
+    static PartitionViews open(RecentPartitions recent, TenantId tenant, Scope.Partitions scope)
+            throws NotOwnedException {
+        PartitionViews all = new PartitionViews();
+        try {
+            for (int partition : scope.numbers()) {
+                all.add(recent.open(tenant, partition, scope.stored()::contains));
+            }
+            return all;
+        } catch (NotOwnedException | RuntimeException | Error e) {
+            all.close();
+            throw e;
+        }
+    }
+
+    private void add(RecentPartitions.Opened opened) {
+        views.add(opened.view());
+        if (opened.lag().compareTo(lag) > 0) {
+            lag = opened.lag();
+        }
+    }
+
+    /** The lag of the partition that is furthest behind. */
+    Duration lag() {
+        return lag;
+    }
+
+    /** The earliest {@link RecentView#moment}. */
+    long moment() {
+        return views.stream().mapToLong(RecentView::moment).min().orElseThrow();
+    }
+
+    /** The parts of all partitions, newest first. */
+    List<RecentPart> parts() {
+        return newestFirst(views.stream().map(RecentView::parts));
+    }
+
+    /** As {@link RecentView#since}. */
+    RecentView.Arrivals since(long moment) {
+        List<RecentView.Arrivals> arrivals =
+                views.stream()
+                        .map(view -> view.since(moment))
+                        .filter(some -> !some.parts().isEmpty())
+                        .toList();
+        return new RecentView.Arrivals(
+                newestFirst(arrivals.stream().map(RecentView.Arrivals::parts)),
+                id -> arrivals.stream().anyMatch(some -> some.traces().test(id)));
+    }
+
+    private static List<RecentPart> newestFirst(Stream<List<RecentPart>> parts) {
+        return parts.flatMap(List::stream)
+                .sorted(Comparator.comparingLong(RecentPart::endNanos).reversed())
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        views.forEach(RecentView::close);
+    }
+}

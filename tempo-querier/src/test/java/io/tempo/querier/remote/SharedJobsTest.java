@@ -1,0 +1,130 @@
+package io.tempo.querier.remote;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.ingest.kafka.PartitionOwnership;
+import io.tempo.core.jobs.JobDone;
+import io.tempo.core.model.TenantId;
+import io.tempo.querier.frontend.FrontendKit;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SplitJobException;
+import io.tempo.querier.job.StoredBlocks;
+import io.tempo.querier.job.Task;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Partitions of the same live-stores share a job, which is split where that does not work. */
+final class SharedJobsTest extends LiveStoresFixture {
+
+    private void sharedBy(TestLiveStore... of) throws Exception {
+        ownedBy(of);
+        ofFrontend = owners;
+        querier(settings("zone-a", LONG, LONG));
+    }
+
+    @Test
+    void oneJobAnswersForAllPartitions() throws Exception {
+        TestLiveStore a = full("a", "");
+        sharedBy(a);
+        assertComplete();
+        assertThat(kit.metricsJobs()).isOne();
+        kit.list(0);
+        kit.list(4);
+        assertComplete();
+        assertThat(sorted(kit.recentTraceText(someTrace))).isEqualTo(EXPECTED.get("trace"));
+        assertThat(a.openViews).hasValue(0);
+    }
+
+    @Test
+    void aSearchHasSeenAllArrivalsOnlyIfAllPartitionsAnswered() throws Exception {
+        TestLiveStore a = store("a", "").own(0).own(1);
+        sharedBy(a);
+        assertThat(kit.seenMoment()).isZero();
+        a.own(2);
+        assertThat(kit.seenMoment()).isOne();
+    }
+
+    @Test
+    void muchDataIsScannedByAJobForEachPartition() throws Exception {
+        TestLiveStore a = full("a", "");
+        SpanColumns section = FrontendKit.section(0);
+        for (int spans = 0; spans < 100_000; spans += section.spanCount) {
+            a.add(1, FrontendKit.id(0), section);
+        }
+        sharedBy(a);
+        assertThat(kit.metricsJobs()).isEqualTo(PARTITIONS);
+        assertThat(a.openViews).hasValue(0);
+    }
+
+    @Test
+    void aPartitionThatHasMovedIsFoundOrNamedAlone() throws Exception {
+        TestLiveStore a = store("a", "");
+        TestLiveStore b = store("b", "");
+        for (int block = 0; block < FrontendKit.BLOCKS; block++) {
+            add(partition(block) == 2 ? b : a, block);
+        }
+        sharedBy(a);
+        assertThat(kit.unreadable("{ }"))
+                .containsExactly("partition 2 of the span log has no live-store");
+        assertThat(a.openViews).hasValue(0);
+        // The querier learns of it before the frontend.
+        owners =
+                new PartitionOwnership(
+                        List.of(List.of(a.member()), List.of(a.member()), List.of(b.member())));
+        assertComplete();
+    }
+
+    @Test
+    void anotherZoneAnswersForALiveStoreThatIsBehindOrGone() throws Exception {
+        TestLiveStore a = full("a", "zone-a");
+        TestLiveStore b = full("b", "zone-b");
+        sharedBy(a, b);
+        a.lag = Duration.ofSeconds(45);
+        assertComplete();
+        a.kill();
+        assertComplete();
+        assertThat(kit.metricsJobs()).isOne();
+        b.lag = Duration.ofSeconds(7);
+        assertThat(kit.unreadable("{ }"))
+                .hasSize(PARTITIONS)
+                .contains("partition 2 of the span log: its live-store is 7 s behind");
+        assertAnswers();
+    }
+
+    @Test
+    void anAnswerThatFitsNoMessageComesByPartition() throws Exception {
+        TestLiveStore a =
+                new TestLiveStore("a", "", new LiveStoreServer.Settings(4, 10, 16 << 20, 50_000));
+        stores.add(a);
+        IntStream.range(0, FrontendKit.BLOCKS).forEach(b -> add(a, b));
+        sharedBy(a);
+        assertThat(kit.searchText("{ }", FrontendKit.TRACES)).hasLineCount(FrontendKit.TRACES);
+    }
+
+    @Test
+    void anOlderVersionsAnswerForTheFirstPartitionDoesNotCountForAll() {
+        JobDone older =
+                AnswerCodec.encode(new JobResult(new Answer.Places(List.of()), JobWork.NONE))
+                        .build();
+        assertThat(AnswerCodec.decode(older, jobOn(3)).work()).isEqualTo(JobWork.NONE);
+        assertThatThrownBy(() -> AnswerCodec.decode(older, jobOn(3, 4)))
+                .isInstanceOf(SplitJobException.class);
+    }
+
+    private static Job jobOn(Integer... partitions) {
+        return new Job(
+                TenantId.SINGLE_TENANT,
+                new Task.FindTraces(List.of()),
+                new Scope.Partitions(List.of(partitions), StoredBlocks.NONE));
+    }
+}
