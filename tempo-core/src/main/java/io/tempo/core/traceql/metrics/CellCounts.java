@@ -26,35 +26,18 @@ final class CellCounts {
         this.width = width;
     }
 
-    /** Adds a row of counts, one for each cell from {@code row[from]} on. */
-    void add(double[] row, int from) {
-        if (cells == null) {
-            for (int cell = 0; cell < width; cell++) {
-                counts[cell] += row[from + cell];
-            }
-            return;
-        }
-        int filled = 0;
-        for (int cell = 0; cell < width; cell++) {
-            filled += row[from + cell] != 0 ? 1 : 0;
-        }
-        int[] filledCells = new int[filled];
-        double[] filledCounts = new double[filled];
-        int next = 0;
-        for (int cell = 0; next < filled; cell++) {
-            if (row[from + cell] != 0) {
-                filledCells[next] = cell;
-                filledCounts[next++] = row[from + cell];
-            }
-        }
-        add(filledCells, filledCounts, filled);
+    void add(SparseRow row) {
+        add(row.cells, row.values, row.size);
     }
 
-    void add(CellCounts other) {
-        if (other.cells == null) {
-            add(other.counts, 0);
+    /** Makes a row of the same width have these counts. */
+    void copyTo(SparseRow row) {
+        if (cells == null) {
+            row.setNonZero(counts, 0);
         } else {
-            add(other.cells, other.counts, other.size);
+            System.arraycopy(cells, 0, row.cells, 0, size);
+            System.arraycopy(counts, 0, row.values, 0, size);
+            row.size = size;
         }
     }
 

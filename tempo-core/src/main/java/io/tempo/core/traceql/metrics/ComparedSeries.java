@@ -45,6 +45,9 @@ final class ComparedSeries extends UnitSeries {
     /** By canonical name. */
     private final Map<String, Occurrences> attributes = new TreeMap<>();
 
+    /** The counts of one value on their way in or out. */
+    private final SparseRow scratch;
+
     private int size;
 
     ComparedSeries(MetricsUnit unit, MetricsFunction.Compare function, SeriesMemory memory) {
@@ -52,6 +55,7 @@ final class ComparedSeries extends UnitSeries {
         this.function = function;
         this.memory = memory;
         this.intervals = unit.axis().intervals();
+        this.scratch = new SparseRow(2 * intervals);
     }
 
     /** Counts of one attribute: by group, then by interval. */
@@ -89,13 +93,16 @@ final class ComparedSeries extends UnitSeries {
      * @param row has them from {@code from} on, as {@link #total}
      */
     void add(String attribute, AnyValue value, double[] row, int from) {
-        CellCounts counts = counts(occurrences(attribute), value);
-        long before = counts.bytes();
-        counts.add(row, from);
-        memory.reserve(counts.bytes() - before, size);
+        scratch.setNonZero(row, from);
+        add(occurrences(attribute), value, scratch);
     }
 
     private void add(Occurrences to, AnyValue value, CellCounts more) {
+        more.copyTo(scratch);
+        add(to, value, scratch);
+    }
+
+    private void add(Occurrences to, AnyValue value, SparseRow more) {
         CellCounts counts = counts(to, value);
         long before = counts.bytes();
         counts.add(more);
@@ -239,53 +246,36 @@ final class ComparedSeries extends UnitSeries {
     @Override
     void write(CodedOutputStream out) throws IOException {
         out.writeUInt32NoTag(attributes.size());
-        Grid row = row();
         for (Map.Entry<String, Occurrences> entry : attributes.entrySet()) {
             out.writeStringNoTag(entry.getKey());
-            writeRow(row, entry.getValue().total, out);
+            scratch.setNonZero(entry.getValue().total, 0);
+            scratch.write(out);
             out.writeUInt32NoTag(entry.getValue().values.size());
             for (Map.Entry<AnyValue, CellCounts> value : entry.getValue().values.entrySet()) {
                 out.writeByteArrayNoTag(value.getKey().toByteArray());
-                writeRow(row, value.getValue().range(0, 2 * intervals), out);
+                value.getValue().copyTo(scratch);
+                scratch.write(out);
             }
         }
-    }
-
-    private static void writeRow(Grid row, double[] values, CodedOutputStream out)
-            throws IOException {
-        System.arraycopy(values, 0, row.cells, 0, values.length);
-        row.write(0, out);
     }
 
     @Override
     void read(CodedInputStream in) throws IOException {
         int names = Encoded.count(in);
-        Grid row = row();
         for (int n = 0; n < names; n++) {
             String name = in.readString();
             if (attributes.containsKey(name)) {
                 throw new IOException("an attribute occurs twice");
             }
-            readRow(row, in);
-            addAll(total(name), row.cells);
+            Occurrences occurrences = occurrences(name);
+            scratch.read(in);
+            scratch.copyTo(occurrences.total, 0);
             int values = Encoded.count(in);
             for (int v = 0; v < values; v++) {
                 AnyValue value = AnyValue.parseFrom(in.readByteArray());
-                readRow(row, in);
-                add(name, value, row.cells, 0);
+                scratch.read(in);
+                add(occurrences, value, scratch);
             }
         }
-    }
-
-    private static void readRow(Grid row, CodedInputStream in) throws IOException {
-        Arrays.fill(row.cells, 0);
-        row.read(0, in);
-    }
-
-    /** One empty row for the counts of both groups. */
-    private Grid row() {
-        Grid row = new Grid(2 * intervals, 0, SeriesMemory.unlimited());
-        row.grow(1);
-        return row;
     }
 }
