@@ -40,7 +40,9 @@ final class FrequentMessages {
     private static void sample(StringBuilder out, Sample sample) {
         out.append('{');
         int empty = out.length();
-        integer(out, empty, "timestampMs", sample.getTimestampMs());
+        if (sample.getTimestampMs() != 0) {
+            out.append("\"timestampMs\":\"").append(sample.getTimestampMs()).append('"');
+        }
         if (Double.doubleToRawLongBits(sample.getValue()) != 0) {
             name(out, empty, "value");
             JsonText.number(out, sample.getValue());
@@ -105,8 +107,9 @@ final class FrequentMessages {
         out.append('{');
         int empty = out.length();
         for (Map.Entry<String, ServiceStats> service : new TreeMap<>(services).entrySet()) {
-            name(out, empty, service.getKey());
-            out.append('{');
+            separate(out, out.length() - empty);
+            JsonText.text(out, service.getKey());
+            out.append(":{");
             int noCounts = out.length();
             small(out, noCounts, "spanCount", service.getValue().getSpanCount());
             small(out, noCounts, "errorCount", service.getValue().getErrorCount());
@@ -195,16 +198,14 @@ final class FrequentMessages {
 
     // ---- fields; zero values are left out ----
 
+    /** The name of a field, which needs no escapes; not for keys of maps. */
     private static void name(StringBuilder out, int empty, String name) {
-        if (out.length() > empty) {
-            out.append(',');
-        }
-        JsonText.text(out, name);
-        out.append(':');
+        separate(out, out.length() - empty);
+        out.append('"').append(name).append("\":");
     }
 
-    private static void separate(StringBuilder out, int index) {
-        if (index > 0) {
+    private static void separate(StringBuilder out, int before) {
+        if (before > 0) {
             out.append(',');
         }
     }

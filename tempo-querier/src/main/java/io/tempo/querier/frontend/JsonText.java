@@ -22,6 +22,8 @@ final class JsonText {
             out.append(1 / d < 0 ? "-0" : "0");
         } else if (Math.rint(d) == d && Math.abs(d) < MAX_EXACT) {
             out.append((long) d);
+        } else if (Math.abs(d) >= 1e-3 && Math.abs(d) < 1e7) {
+            out.append(d); // Java writes these without an exponent
         } else {
             BigDecimal decimal = new BigDecimal(Double.toString(d)).stripTrailingZeros();
             double magnitude = Math.abs(d);
@@ -42,7 +44,7 @@ final class JsonText {
     static void text(StringBuilder out, String s) {
         out.append('"');
         int plain = plain(s);
-        out.append(s, 0, plain);
+        out.append(s.substring(0, plain)); // copied at once, unlike a range of s
         for (int i = plain; i < s.length(); i++) {
             char c = s.charAt(i);
             switch (c) {

@@ -14,6 +14,7 @@ import io.tempo.core.tempopb.TraceSearchMetadata;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Random;
 
@@ -63,6 +64,16 @@ final class FrequentMessagesProperties {
             assertThat(FrequentMessages.write(quick, message)).isTrue();
             assertThat(quick.toString()).isEqualTo(ProtoJson.printByDescriptor(message));
         }
+    }
+
+    @Property(tries = 500)
+    void numbersAreShortestDecimalsWithoutAnExponent(@ForAll long seed) {
+        Random random = new Random(seed);
+        double number = random.nextDouble(1, 10) * Math.pow(10, random.nextInt(-5, 10));
+        StringBuilder text = new StringBuilder();
+        JsonText.number(text, number);
+        assertThat(text.toString())
+                .isEqualTo(BigDecimal.valueOf(number).stripTrailingZeros().toPlainString());
     }
 
     private static Message fill(Message.Builder builder, Random random, int depth) {
