@@ -43,6 +43,9 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     private static final Duration RETRY_SOON = Duration.ofSeconds(1);
     private static final Duration RETRY_LATER = Duration.ofSeconds(10);
 
+    /** How long a request waits for blocks to be written; a refusal would cost its sender more. */
+    private static final Duration LONGEST_DELAY = Duration.ofMillis(500);
+
     private final LiveStoreSettings settings;
 
     /** For a live store without a backend. */
@@ -206,6 +209,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         LiveTenant.Pushed pushed;
         do {
             live = tenants.get(tenant);
+            live.awaitWriters(LONGEST_DELAY);
             try {
                 pushed = live.push(batch, context.clock().millis());
             } catch (IngestBackpressureException e) {

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
@@ -47,6 +48,7 @@ final class LiveTenant {
     private final TenantId id;
     private final LiveStoreMetrics.OfTenant metrics;
     private final ReentrantLock lock = new ReentrantLock();
+    private final Condition completionEnded = lock.newCondition();
     private final LiveTraces traces = new LiveTraces();
     private final List<Segment> cut = new ArrayList<>();
     private final HeldBlocks blocks = new HeldBlocks(lock);
@@ -122,6 +124,33 @@ final class LiveTenant {
      * @param headCut whether there is a new segment to be completed
      */
     record Pushed(PushResult result, SegmentLog log, long position, boolean headCut) {}
+
+    /**
+     * Waits while full segments queue up behind those that are being written. More spans would only
+     * take memory and the writers' processors, until requests are refused.
+     *
+     * @param most it returns after this time at the latest
+     */
+    void awaitWriters(Duration most) {
+        lock.lock();
+        try {
+            long left = most.toNanos();
+            while (left > 0 && isAheadOfWriters()) {
+                left = completionEnded.awaitNanos(left);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private boolean isAheadOfWriters() {
+        LiveStoreSettings settings = context.settings();
+        return completions > 0
+                && cut.size() > settings.completeBlockConcurrency()
+                && memoryBytes > settings.maxHeadMemoryBytes();
+    }
 
     /**
      * Stores a request.
@@ -489,6 +518,7 @@ final class LiveTenant {
         lock.lock();
         try {
             completions--;
+            completionEnded.signalAll();
         } finally {
             lock.unlock();
         }
