@@ -19,10 +19,10 @@ final class SoftHeapLimit {
     private static final String PROPERTY = "tempo.heap.soft";
 
     /** The part of the old generation that may always be used. */
-    private static final double SOFT_PART = 0.45;
+    private static final double SOFT_PART = 0.33;
 
     /** The part that is filled between two collections at least, which bounds their cost. */
-    private static final double STEP_PART = 0.2;
+    private static final double STEP_PART = 0.14;
 
     private final long maxBytes;
     private final LongSupplier usedBytes;

@@ -43,6 +43,9 @@ final class JvmOptions {
     /** Enough for 100,000 spans a second. */
     private static final long HEAP_MEGABYTES = 640;
 
+    /** Counts twice in the peak of memory: all of it may move to the old generation at once. */
+    private static final long YOUNG_MEGABYTES = 80;
+
     private JvmOptions() {}
 
     /**
@@ -122,7 +125,7 @@ final class JvmOptions {
      */
     private static List<String> generations(long heapMegabytes) {
         return List.of(
-                "-Xmn" + heapMegabytes / 5 + "m",
+                "-Xmn" + Math.min(YOUNG_MEGABYTES, heapMegabytes / 5) + "m",
                 "-XX:-UseAdaptiveSizePolicy",
                 "-XX:SurvivorRatio=6",
                 "-XX:MaxTenuringThreshold=1",

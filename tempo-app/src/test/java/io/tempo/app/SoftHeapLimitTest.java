@@ -27,17 +27,17 @@ class SoftHeapLimitTest {
     }
 
     @Test
-    void garbageIsCollectedBeforeHalfIsUsed() {
+    void garbageIsCollectedWhenAThirdIsUsed() {
         live = 100;
         promote(1200);
-        assertThat(collectedAt).containsExactly(450L, 450L, 450L);
+        assertThat(collectedAt).containsExactly(330L, 330L, 330L, 330L);
     }
 
     @Test
     void liveDataMayTakeAllOfTheHeapForFewCollections() {
         live = 1000;
         promote(1000);
-        assertThat(collectedAt).containsExactly(450L, 650L, 850L);
+        assertThat(collectedAt).containsExactly(330L, 470L, 610L, 750L, 890L);
     }
 
     @Test
@@ -47,6 +47,6 @@ class SoftHeapLimitTest {
         collectedAt.clear();
         used = 100;
         promote(400);
-        assertThat(collectedAt).containsExactly(450L);
+        assertThat(collectedAt).containsExactly(330L);
     }
 }

@@ -24,7 +24,7 @@ final class JvmOptionsTest {
                 .containsExactly(
                         "-Xmx640m",
                         "-XX:+UseParallelGC",
-                        "-Xmn128m",
+                        "-Xmn80m",
                         "-XX:-UseAdaptiveSizePolicy",
                         "-XX:SurvivorRatio=6",
                         "-XX:MaxTenuringThreshold=1",

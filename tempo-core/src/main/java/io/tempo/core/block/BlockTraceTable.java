@@ -165,6 +165,18 @@ final class BlockTraceTable implements TraceTable {
     }
 
     @Override
+    public void releaseIntrinsics() {
+        Arrays.fill(numbers, null);
+        Arrays.fill(strings, null);
+        spanEventStart = null; // the times of events are read with it
+    }
+
+    @Override
+    public void releaseAttributes(AttributeScope scope) {
+        attributes[scope.ordinal()] = null;
+    }
+
+    @Override
     public long memoryBytes(boolean attributes) {
         long bytes = COLUMN_BYTES_A_SPAN * rows.entries(schema.spanStart);
         if (!attributes) {

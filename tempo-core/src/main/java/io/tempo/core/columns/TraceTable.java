@@ -67,6 +67,12 @@ public interface TraceTable {
         return 0;
     }
 
+    /** Lets go of the columns of intrinsic fields; they are read again if they are asked for. */
+    default void releaseIntrinsics() {}
+
+    /** Likewise of all that was read for the attributes of a scope. */
+    default void releaseAttributes(AttributeScope scope) {}
+
     /**
      * The values of an attribute of those owners that have it; null if none has. For a look at many
      * keys in turn: costs time and memory by the owners that have the key and not by all of them.

@@ -14,6 +14,9 @@ import java.nio.file.Path;
 /** Reads ranges of one file. Keyed by identity among the {@link OpenFiles}. */
 final class LocalRangeReader implements RangeReader {
 
+    /** The JDK reads through a native buffer of the same size, and each thread keeps its own. */
+    private static final int MAX_READ_BYTES = 1 << 18;
+
     private final OpenFiles openFiles;
     private final Path path;
     private final String key;
@@ -50,7 +53,9 @@ final class LocalRangeReader implements RangeReader {
         while (true) {
             FileChannel channel = channel();
             try {
-                while (buffer.hasRemaining()) {
+                while (buffer.position() < length) {
+                    int left = length - buffer.position();
+                    buffer.limit(buffer.position() + Math.min(left, MAX_READ_BYTES));
                     int n = channel.read(buffer, offset + buffer.position());
                     if (n < 0) {
                         throw new EOFException(Ranges.beyond(key, offset, length, channel.size()));

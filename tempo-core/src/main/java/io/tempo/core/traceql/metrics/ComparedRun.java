@@ -51,7 +51,6 @@ final class ComparedRun {
     private final TableEvaluation evaluation;
     private final ComparedSeries result;
     private final Bits selected;
-    private final long[] starts;
     private final AdjustedCounts adjusted;
     private final int intervals;
 
@@ -82,7 +81,6 @@ final class ComparedRun {
         this.evaluation = evaluation;
         this.result = result;
         this.selected = evaluation.matching(function.filter());
-        this.starts = table.numbers(NumberField.SPAN_START);
         this.adjusted = unit.extrapolated() ? new AdjustedCounts(table) : null;
         this.intervals = unit.axis().intervals();
         Bits candidates = evaluation.candidates();
@@ -105,6 +103,7 @@ final class ComparedRun {
         for (Intrinsic intrinsic : INTRINSICS) {
             count(new IntrinsicField(intrinsic, Position.NONE));
         }
+        table.releaseIntrinsics();
         count(AttributeScope.RESOURCE, Scope.RESOURCE);
         count(AttributeScope.INSTRUMENTATION, Scope.INSTRUMENTATION);
         count(AttributeScope.SPAN, Scope.SPAN);
@@ -121,14 +120,15 @@ final class ComparedRun {
         if (adjusted != null) {
             adjusted.load(found);
         }
+        long[] starts = table.numbers(NumberField.SPAN_START);
         for (int i = 0; i < found.count; i++) {
             int span = found.spans[i];
-            int cell = found.intervals[i] + (isSelected(span) ? intervals : 0);
+            int cell = found.intervals[i] + (isSelected(span, starts) ? intervals : 0);
             all.add(span, cell, found.weights[i]);
         }
     }
 
-    private boolean isSelected(int span) {
+    private boolean isSelected(int span, long[] starts) {
         return selected.get(span)
                 && (function.startNanos() == 0
                         || starts[span] > function.startNanos()
@@ -146,6 +146,7 @@ final class ComparedRun {
                 count(new Attribute(scope, false, key, Position.NONE).text(), entries, places);
             }
         }
+        table.releaseAttributes(stored);
     }
 
     private Places places(AttributeScope stored) {
