@@ -1,17 +1,8 @@
 package io.tempo.benchmarks;
 
-import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /**
  * What each component costs while spans come in: {@code JAR KAFKA DIRECTORY SPANS RATE} starts one
@@ -22,127 +13,36 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ClusterCost {
 
-    private static final int FIRST_PORT = 13_200;
-    private static final int OTLP_PORT = 14_318;
-    private static final List<String> TARGETS =
-            List.of("distributor", "live-store", "block-builder", "query-frontend", "querier");
+    private static final int PARTITIONS = 2;
 
-    /** Those of the launcher, which a newer Java than the oldest it supports does without. */
-    private static final List<String> JVM_OPTIONS =
-            List.of(
-                    "-Xmx640m",
-                    "-XX:+UseParallelGC",
-                    "--enable-native-access=ALL-UNNAMED",
-                    "--sun-misc-unsafe-memory-access=allow");
-
-    private final HttpClient http = HttpClient.newHttpClient();
-    private final Path jar;
-    private final String kafka;
+    private final LocalCluster cluster;
     private final Path directory;
-    private final Map<String, Process> processes = new LinkedHashMap<>();
 
-    private ClusterCost(Path jar, String kafka, Path directory) {
-        this.jar = jar;
-        this.kafka = kafka;
+    private ClusterCost(LocalCluster cluster, Path directory) {
+        this.cluster = cluster;
         this.directory = directory;
     }
 
     public static void main(String[] arguments) throws Exception {
-        ClusterCost cluster =
-                new ClusterCost(Path.of(arguments[0]), arguments[1], Path.of(arguments[2]));
-        try {
+        Path directory = Path.of(arguments[2]);
+        try (LocalCluster cluster =
+                new LocalCluster(Path.of(arguments[0]), arguments[1], PARTITIONS, directory)) {
             cluster.start();
-            cluster.measure(Long.parseLong(arguments[3]), Long.parseLong(arguments[4]));
-        } finally {
-            cluster.stop();
+            new ClusterCost(cluster, directory)
+                    .measure(Long.parseLong(arguments[3]), Long.parseLong(arguments[4]));
         }
-    }
-
-    private void start() throws Exception {
-        for (int i = 0; i < TARGETS.size(); i++) {
-            String target = TARGETS.get(i);
-            Path yaml = Files.createDirectories(directory.resolve(target)).resolve("tempo.yaml");
-            Files.writeString(yaml, yaml(i));
-            processes.put(
-                    target,
-                    process(target, "-target=" + target, "-config.file=" + yaml.toAbsolutePath()));
-        }
-        for (int i = 0; i < TARGETS.size(); i++) {
-            while (!get(FIRST_PORT + i, "/ready").startsWith("200")) {
-                if (!processes.get(TARGETS.get(i)).isAlive()) {
-                    throw new IllegalStateException(
-                            TARGETS.get(i) + " has ended, see " + directory);
-                }
-                Thread.sleep(100);
-            }
-        }
-    }
-
-    private Process process(String name, String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(List.of("java"));
-        command.addAll(JVM_OPTIONS);
-        command.addAll(List.of("-jar", jar.toString()));
-        command.addAll(List.of(arguments));
-        return new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(directory.resolve(name + ".log").toFile())
-                .start();
-    }
-
-    private String yaml(int index) {
-        return """
-        server:
-          http_listen_port: %d
-          grpc_listen_port: %d
-        distributor:
-          receivers:
-            otlp:
-              protocols:
-                http:
-                  endpoint: localhost:%d
-        ingest:
-          kafka:
-            address: %s
-            topic: %s
-            auto_create_topic_default_partitions: 2
-        live_store:
-          ring:
-            instance_id: live-store-0
-            instance_addr: localhost
-          wal:
-            path: %s/live
-        block_builder:
-          instance_id: block-builder-0
-          consume_cycle_duration: 1m
-        querier:
-          frontend_worker:
-            frontend_address: localhost:%d
-        storage:
-          trace:
-            backend: local
-            local:
-              path: %s/blocks
-        """
-                .formatted(
-                        FIRST_PORT + index,
-                        FIRST_PORT + 100 + index,
-                        OTLP_PORT,
-                        kafka,
-                        "cost-" + ProcessHandle.current().pid(),
-                        directory.toAbsolutePath(),
-                        FIRST_PORT + 100 + TARGETS.indexOf("query-frontend"),
-                        directory.toAbsolutePath());
     }
 
     private void measure(long spans, long rate) throws Exception {
+        Map<String, Process> processes = cluster.processes();
         Map<String, Double> before = new LinkedHashMap<>();
         processes.forEach((target, process) -> before.put(target, ProcessCost.cpuSeconds(process)));
         long began = System.nanoTime();
         Process load =
-                process(
+                cluster.process(
                         "loadgen",
                         "loadgen",
-                        "--endpoint=http://localhost:" + OTLP_PORT,
+                        "--endpoint=" + cluster.otlp(),
                         "--protocol=http",
                         "--spans=" + spans,
                         "--rate=" + rate);
@@ -162,12 +62,11 @@ public final class ClusterCost {
 
     /** Waits until the block-builder lags by no more than the mark that ends a quiet section. */
     private void awaitBlocks() throws Exception {
-        int port = FIRST_PORT + TARGETS.indexOf("block-builder");
         double lag;
         do {
             Thread.sleep(200);
             lag =
-                    get(port, "/metrics")
+                    cluster.get("block-builder", "/metrics")
                             .lines()
                             .filter(line -> line.startsWith("tempo_ingest_group_partition_lag{"))
                             .mapToDouble(
@@ -177,25 +76,5 @@ public final class ClusterCost {
                             .max()
                             .orElse(Double.MAX_VALUE);
         } while (lag > 1);
-    }
-
-    private String get(int port, String path) throws InterruptedException {
-        try {
-            HttpResponse<String> response =
-                    http.send(
-                            HttpRequest.newBuilder(URI.create("http://localhost:" + port + path))
-                                    .build(),
-                            HttpResponse.BodyHandlers.ofString());
-            return response.statusCode() + "\n" + response.body();
-        } catch (IOException notYet) {
-            return notYet.toString();
-        }
-    }
-
-    private void stop() throws InterruptedException {
-        processes.values().forEach(Process::destroy);
-        for (Process process : processes.values()) {
-            process.waitFor(30, TimeUnit.SECONDS);
-        }
     }
 }

@@ -1,6 +1,5 @@
 package io.tempo.benchmarks;
 
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -71,14 +70,7 @@ public final class ServerBenchmark implements Callable<Integer> {
     private ServerBenchmark() {}
 
     public static void main(String[] arguments) {
-        System.exit(
-                new CommandLine(new ServerBenchmark())
-                        .setExecutionExceptionHandler(
-                                (failure, line, result) -> {
-                                    line.getErr().println(failure.getMessage());
-                                    return 1;
-                                })
-                        .execute(arguments));
+        BenchmarkCommand.run(new ServerBenchmark(), arguments);
     }
 
     @Override
