@@ -82,6 +82,9 @@ public final class Querier implements JobRunner {
     }
 
     private void visit(TableRun run, Scope.StoredBlock stored) {
+        if (run.isPast(stored.meta().endNanos())) {
+            return;
+        }
         int rowGroups;
         try {
             // What a meta counts beyond the file's row groups is not there.

@@ -63,7 +63,15 @@ final class TableRun {
         TraceTable open() throws IOException;
     }
 
+    /** As {@link TableVisitor#isPast}. */
+    boolean isPast(long endNanos) {
+        return visitor.isPast(endNanos);
+    }
+
     void visit(RecentPart part) {
+        if (isPast(part.endNanos())) {
+            return;
+        }
         switch (part) {
             case LivePart live -> visit(live::table);
             case BlockPart block ->

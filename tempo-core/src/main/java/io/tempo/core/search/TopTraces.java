@@ -86,6 +86,19 @@ public final class TopTraces {
         return Long.compareUnsigned(floor, own) > 0 ? floor : own;
     }
 
+    /**
+     * Whether traces of data that ends at a time may rank high enough; its end says nothing of how
+     * long they are.
+     *
+     * @param endNanos unix time, unsigned
+     */
+    public boolean mayGainFrom(long endNanos) {
+        return switch (order) {
+            case NEWEST -> endNanos < 0 || endNanos >= thresholdNanos();
+            case LONGEST -> true;
+        };
+    }
+
     /** Whether a trace would be kept if it were added now. */
     public boolean mayEnter(TraceId id, long startNanos, long durationNanos) {
         long rank = order.rankNanos(startNanos, durationNanos);

@@ -47,7 +47,7 @@ final class JobPlanner {
      * The jobs of a query, newest first.
      *
      * @param targetBytes what a job should look at, at most
-     * @param slots how many jobs can be done at a time
+     * @param slots how many scans can be done at a time
      */
     static List<PlannedJob> plan(
             List<Sources> sources, Task.OfTables task, long targetBytes, int slots) {

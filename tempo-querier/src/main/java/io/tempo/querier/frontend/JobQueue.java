@@ -544,6 +544,16 @@ public final class JobQueue implements AutoCloseable {
         }
     }
 
+    /** How many of these may be {@linkplain Job#isScan scans}. */
+    int scanSlots() {
+        lock.lock();
+        try {
+            return queriers.stream().mapToInt(one -> Math.min(one.slots, one.scans)).sum();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Why no query can be answered now; empty if some querier is there. */
     public Optional<String> unreadyReason() {
         return slots() > 0 ? Optional.empty() : Optional.of("no querier is connected");

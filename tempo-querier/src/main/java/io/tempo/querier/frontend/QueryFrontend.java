@@ -98,7 +98,7 @@ public final class QueryFrontend {
         QueryRun.Plan plan =
                 new QueryRun.Plan(
                         jobs,
-                        job -> mayAdd(job, top),
+                        job -> top.mayGainFrom(job.endNanos()),
                         (job, result) -> {
                             Answer.Traces found = (Answer.Traces) result.answer();
                             found.traces().forEach(top::add);
@@ -143,17 +143,9 @@ public final class QueryFrontend {
                             List.of(arrivals.places()),
                             task.among(arrivals.traces()),
                             config.search().targetBytesPerJob(),
-                            queue.slots()));
+                            queue.scanSlots()));
         }
         return jobs;
-    }
-
-    /** Whether a job's traces may rank high enough; its end says nothing of how long they are. */
-    private static boolean mayAdd(PlannedJob job, TopTraces top) {
-        return switch (top.order()) {
-            case NEWEST -> job.endNanos() < 0 || job.endNanos() >= top.thresholdNanos();
-            case LONGEST -> true;
-        };
     }
 
     private static List<TraceMatch> first(SearchTask task, TopTraces top) {
@@ -318,7 +310,7 @@ public final class QueryFrontend {
     }
 
     private List<PlannedJob> plan(QuerySession session, Task.OfTables task, long targetBytes) {
-        return JobPlanner.plan(session.sources(), task, targetBytes, queue.slots());
+        return JobPlanner.plan(session.sources(), task, targetBytes, queue.scanSlots());
     }
 
     private int attempts() {

@@ -161,6 +161,11 @@ public final class SearchTask implements Task.OfTables {
             }
 
             @Override
+            public boolean isPast(long endNanos) {
+                return !top.mayGainFrom(endNanos);
+            }
+
+            @Override
             public boolean isDone() {
                 return false;
             }

@@ -14,6 +14,11 @@ public interface TableVisitor {
         return false;
     }
 
+    /** Whether data that ends at a time (unix nanoseconds) is too old to change the answer. */
+    default boolean isPast(long endNanos) {
+        return false;
+    }
+
     /** Whether no further table can change the answer. */
     boolean isDone();
 

@@ -339,6 +339,14 @@ public final class FrontendKit {
                 .jobs();
     }
 
+    /** How many tables a search for some traces looks at. */
+    public int tablesSearched(String query) throws InterruptedException {
+        return frontend.search(query(), search(query, 5), PartialAnswers.unwanted())
+                .work()
+                .work()
+                .rowGroups();
+    }
+
     /** Up to when a search has seen all that arrived; 0 if it cannot say. */
     public long seenMoment() throws InterruptedException {
         return frontend.search(query(), search("{ }", 1), PartialAnswers.unwanted()).moment();

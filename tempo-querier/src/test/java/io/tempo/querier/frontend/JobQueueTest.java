@@ -334,4 +334,18 @@ final class JobQueueTest {
         queue.connect(1, querier);
         assertThat(querier.jobs).hasSize(1);
     }
+
+    @Test
+    void smallBlocksShareAsManyJobsAsCanScanAtATime() throws Exception {
+        FrontendKit small = new FrontendKit("{}");
+        Querier querier = new Querier(small.store);
+        try (JobQueue queue = small.queue) {
+            queue.connect(
+                    20,
+                    2,
+                    new TestWorker(job -> job.succeed(querier.run(job.job(), job.control()))));
+            assertThat(small.metricsJobs()).isEqualTo(2);
+            assertThat(small.tablesSearched("{ }")).as("the newest of each job").isBetween(1, 2);
+        }
+    }
 }

@@ -46,6 +46,14 @@ final class SharedJobsTest extends LiveStoresFixture {
     }
 
     @Test
+    void aSearchLeavesOutPartsThatAreOlderThanItsResults() throws Exception {
+        sharedBy(full("a", ""));
+        assertThat(kit.tablesSearched("{ }")).isBetween(1, 3);
+        assertThat(kit.tablesSearched("{ } with (order=\"duration\")"))
+                .isEqualTo(2 * FrontendKit.BLOCKS);
+    }
+
+    @Test
     void aSearchHasSeenAllArrivalsOnlyIfAllPartitionsAnswered() throws Exception {
         TestLiveStore a = store("a", "").own(0).own(1);
         sharedBy(a);
