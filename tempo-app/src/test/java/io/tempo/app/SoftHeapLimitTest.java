@@ -46,7 +46,7 @@ class SoftHeapLimitTest {
         promote(1000);
         collectedAt.clear();
         used = 100;
-        promote(400);
+        promote(300);
         assertThat(collectedAt).containsExactly(330L);
     }
 }
