@@ -147,7 +147,7 @@ abstract class LiveStoresFixture {
         JobServer.register(builder, kit.queue, 16 << 20);
         Server frontend = builder.build();
         frontend.start().join();
-        open.add(frontend::close);
+        open.add(frontend);
         LiveStoreClient client =
                 new LiveStoreClient(
                         settings, channels(maxSend), () -> owners, doubts::incrementAndGet);
