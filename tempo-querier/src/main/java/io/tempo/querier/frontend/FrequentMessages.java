@@ -40,9 +40,7 @@ final class FrequentMessages {
     private static void sample(StringBuilder out, Sample sample) {
         out.append('{');
         int empty = out.length();
-        if (sample.getTimestampMs() != 0) {
-            out.append("\"timestampMs\":\"").append(sample.getTimestampMs()).append('"');
-        }
+        integer(out, empty, "timestampMs", sample.getTimestampMs());
         if (Double.doubleToRawLongBits(sample.getValue()) != 0) {
             name(out, empty, "value");
             JsonText.number(out, sample.getValue());

@@ -12,16 +12,6 @@ final class SeriesMemory {
         this.intervals = request.axis().intervals();
     }
 
-    private SeriesMemory(long maxBytes, int intervals) {
-        this.maxBytes = maxBytes;
-        this.intervals = intervals;
-    }
-
-    /** For what is small and soon gone. */
-    static SeriesMemory unlimited() {
-        return new SeriesMemory(Long.MAX_VALUE, 1);
-    }
-
     long bytes() {
         return bytes;
     }
