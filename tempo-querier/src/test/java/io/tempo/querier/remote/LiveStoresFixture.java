@@ -72,8 +72,12 @@ abstract class LiveStoresFixture {
 
     FrontendKit kit;
 
+    /** Once for all subclasses, which may begin at the same time. */
     @BeforeAll
-    static void askEverything() throws Exception {
+    static synchronized void askEverything() throws Exception {
+        if (!EXPECTED.isEmpty()) {
+            return;
+        }
         someTrace = FrontendKit.section(4).traceId(0).toHex();
         FrontendKit all = new FrontendKit();
         try (LocalWorkers queriers = new LocalWorkers(all.queue, new Querier(all.store), 2);
