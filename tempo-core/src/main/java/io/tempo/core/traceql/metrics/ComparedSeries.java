@@ -55,6 +55,7 @@ final class ComparedSeries extends UnitSeries {
         this.function = function;
         this.memory = memory;
         this.intervals = unit.axis().intervals();
+        memory.reserve(2L * intervals * SparseRow.CELL_BYTES, 1);
         this.scratch = new SparseRow(2 * intervals);
     }
 

@@ -155,7 +155,11 @@ public final class MetricsPlan {
         return result;
     }
 
-    /** What no table at all contributes; others can be added to it. */
+    /**
+     * What no table at all contributes; others can be added to it.
+     *
+     * @throws SeriesLimitException if the intervals are too many for even one series
+     */
     public PartialSeries empty() {
         return new PartialSeries(this);
     }

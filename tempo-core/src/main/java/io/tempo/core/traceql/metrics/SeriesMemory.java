@@ -7,9 +7,17 @@ final class SeriesMemory {
     private final int intervals;
     private long bytes;
 
+    /**
+     * Starts with nothing taken.
+     *
+     * @throws SeriesLimitException if not even one series fits: a count without spans has one, too
+     */
     SeriesMemory(MetricsRequest request) {
         this.maxBytes = request.maxBytes();
         this.intervals = request.axis().intervals();
+        if (!hasRoom((long) intervals * Double.BYTES)) {
+            throw new SeriesLimitException(1, intervals, maxBytes);
+        }
     }
 
     long bytes() {

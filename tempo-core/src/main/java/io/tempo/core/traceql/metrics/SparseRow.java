@@ -11,6 +11,9 @@ import java.io.IOException;
  */
 final class SparseRow {
 
+    /** Heap bytes for each cell, filled or not. */
+    static final int CELL_BYTES = Integer.BYTES + Double.BYTES;
+
     /** How a row is encoded: as what is not empty, or whole; as doubles, or as small integers. */
     private static final int SPARSE_DOUBLES = 0;
 

@@ -17,6 +17,7 @@ import net.jqwik.api.Property;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.Arrays;
@@ -88,6 +89,21 @@ class PartialSeriesTest {
                 .isInstanceOf(SeriesLimitException.class)
                 .hasMessageContaining("group by fewer attributes")
                 .hasMessageContaining(AXIS.intervals() + " intervals");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "{ } | rate(), 500000000",
+        "{ } | compare({ status = error }), 500000000",
+        "{ } | compare({ status = error }), 100000",
+    })
+    void tooManyIntervalsAreRefusedBeforeAnySpanIsRead(String query, int intervals) {
+        TimeAxis axis = TimeAxis.range(1_000, 1_000L * intervals, 1_000);
+        MetricsPlan plan = Metrics.plan(query, new MetricsRequest(axis, false, 0, 1 << 20));
+        assertThatThrownBy(plan::empty)
+                .isInstanceOf(SeriesLimitException.class)
+                .hasMessageContaining(axis.intervals() + " intervals")
+                .hasMessageContaining("a longer step");
     }
 
     @Test
