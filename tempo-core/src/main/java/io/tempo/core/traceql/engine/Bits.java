@@ -132,23 +132,30 @@ public final class Bits {
 
     /** The first bit from {@code from} on that is 1, or the size if there is none. */
     public int next(int from) {
-        if (from >= size) {
-            return size;
+        return next(from, size);
+    }
+
+    /** The first bit from {@code from} to {@code to} that is 1, or {@code to}; looks no further. */
+    public int next(int from, int to) {
+        int end = Math.min(to, size);
+        if (from >= end) {
+            return to;
         }
         int i = from >>> 6;
+        int last = end - 1 >>> 6;
         long word = words[i] & -1L << from;
         while (word == 0) {
-            if (++i == words.length) {
-                return size;
+            if (i == last) {
+                return to;
             }
-            word = words[i];
+            word = words[++i];
         }
-        return (i << 6) + Long.numberOfTrailingZeros(word);
+        return Math.min(to, (i << 6) + Long.numberOfTrailingZeros(word));
     }
 
     /** Whether some bit from {@code from} to {@code to}, the latter excluded, is 1. */
     public boolean any(int from, int to) {
-        return from < to && next(from) < to;
+        return next(from, to) < to;
     }
 
     /**

@@ -2,7 +2,6 @@ package io.tempo.core.traceql.engine;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.model.ValueType;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Static;
@@ -121,12 +120,7 @@ final class FieldPredicate extends Predicate {
         TraceTable.AttributeColumn own = context.table.attribute(AttributeScope.SPAN, key);
         Bits elsewhere = spans.copy();
         if (own != null) {
-            byte[] types = own.types();
-            for (int s = elsewhere.next(0); s < elsewhere.size(); s = elsewhere.next(s + 1)) {
-                if (types[s] != ValueType.NIL) {
-                    elsewhere.clear(s);
-                }
-            }
+            ColumnMasks.retainAbsent(elsewhere, own.types());
             spans.andNot(elsewhere);
             what.bind(context, new Column.Key(AttributeScope.SPAN, key)).retain(spans);
         } else {
@@ -135,9 +129,14 @@ final class FieldPredicate extends Predicate {
         if (elsewhere.isEmpty()) {
             return;
         }
-        Bits resources = used(elsewhere, context.table.spanResource(), Level.RESOURCE);
-        what.bind(context, new Column.Key(AttributeScope.RESOURCE, key)).retain(resources);
-        retainOf(elsewhere, context.table.spanResource(), resources);
+        OwnerTest test = what.bind(context, new Column.Key(AttributeScope.RESOURCE, key));
+        if (test instanceof OwnerTest.Constant) {
+            test.retain(elsewhere);
+        } else {
+            Bits resources = used(elsewhere, context.table.spanResource(), Level.RESOURCE);
+            test.retain(resources);
+            retainOf(elsewhere, context.table.spanResource(), resources);
+        }
         spans.or(elsewhere);
     }
 

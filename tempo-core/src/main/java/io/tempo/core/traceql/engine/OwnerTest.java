@@ -80,13 +80,8 @@ abstract class OwnerTest {
             for (int w = 0; w < words.length; w++) {
                 long kept = words[w];
                 if (kept == -1L && w < full) {
-                    long word = 0;
-                    int base = w << 6;
-                    for (int i = 0; i < 64; i++) {
-                        long v = column[base + i];
-                        word |= (v >= low & v <= high) == inside ? 1L << i : 0;
-                    }
-                    words[w] = word;
+                    long within = ColumnMasks.within(column, w << 6, low, high);
+                    words[w] = inside ? within : ~within;
                     continue;
                 }
                 for (long rest = kept; rest != 0; rest &= rest - 1) {
@@ -150,12 +145,12 @@ abstract class OwnerTest {
         @Override
         void retain(Bits owners) {
             long[] words = owners.words;
+            ColumnMasks.retainPresent(owners, types);
             for (int w = 0; w < words.length; w++) {
                 long kept = words[w];
                 for (long rest = kept; rest != 0; rest &= rest - 1) {
                     int owner = (w << 6) + Long.numberOfTrailingZeros(rest);
-                    byte type = types[owner];
-                    if (type == ValueType.NIL || !test.test(type, values[owner])) {
+                    if (!test.test(types[owner], values[owner])) {
                         kept &= ~(rest & -rest);
                     }
                 }
@@ -186,6 +181,11 @@ abstract class OwnerTest {
 
         @Override
         void retain(Bits owners) {
+            if (!present) {
+                ColumnMasks.retainAbsent(owners, types);
+                return;
+            }
+            ColumnMasks.retainPresent(owners, types);
             for (int o = owners.next(0); o < owners.size(); o = owners.next(o + 1)) {
                 if (!test(o)) {
                     owners.clear(o);

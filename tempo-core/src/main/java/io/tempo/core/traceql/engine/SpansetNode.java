@@ -79,7 +79,7 @@ abstract class SpansetNode extends StageNode {
                 }
                 spans = new int[count];
                 int n = 0;
-                for (int s = matching.next(from); s < to; s = matching.next(s + 1)) {
+                for (int s = matching.next(from, to); s < to; s = matching.next(s + 1, to)) {
                     spans[n++] = s;
                 }
             } else {

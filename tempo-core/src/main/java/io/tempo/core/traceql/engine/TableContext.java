@@ -90,9 +90,11 @@ final class TableContext {
     Bits wholeTraces(Bits spans) {
         Bits result = Bits.none(spanCount());
         int[] start = table.traceSpanStart();
-        int[] trace = spanTrace();
+        int t = 0;
         for (int s = spans.next(0); s < spans.size(); ) {
-            int t = trace[s];
+            while (start[t + 1] <= s) {
+                t++;
+            }
             result.set(start[t], start[t + 1]);
             s = spans.next(start[t + 1]);
         }

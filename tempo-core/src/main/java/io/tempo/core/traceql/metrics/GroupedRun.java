@@ -121,8 +121,7 @@ final class GroupedRun {
         int[] one = new int[1];
         int[] group = new int[1];
         for (int t = 0; t < table.traceCount(); t++) {
-            int span =
-                    traceStart[t] < counted.size() ? counted.next(traceStart[t]) : counted.size();
+            int span = counted.next(traceStart[t], traceStart[t + 1]);
             if (span >= traceStart[t + 1]) {
                 continue;
             }

@@ -7,6 +7,7 @@ import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.SpanSet;
 import io.tempo.core.traceql.engine.TableEvaluation;
 
+import java.util.Arrays;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -63,7 +64,9 @@ final class SpanFeed {
 
     /** Gives the spans, each with the number of those that it stands for. */
     void run() {
-        if (sampler == null || !sampling.traces()) {
+        if (sampler == null && evaluation.isExact()) {
+            allSpans();
+        } else if (sampler == null || !sampling.traces()) {
             if (evaluation.isExact()) {
                 spans(0, candidates.size());
             } else {
@@ -78,23 +81,40 @@ final class SpanFeed {
         flush();
     }
 
-    /** Candidates from a place on, all of which are found. */
+    /** Candidates in a range, all of which are found. */
     private void spans(int from, int to) {
-        int next = from;
-        int[] spans = new int[SpanBatch.CAPACITY];
-        while (next < to) {
-            int count = candidates.list(next, spans);
-            if (count == 0) {
-                return;
-            }
-            next = spans[count - 1] + 1;
-            while (count > 0 && spans[count - 1] >= to) {
-                count--;
-            }
-            for (int i = 0; i < count; i++) {
-                add(spans[i]);
+        for (int s = candidates.next(from, to); s < to; s = candidates.next(s + 1, to)) {
+            add(s);
+        }
+    }
+
+    /** All candidates, where all are found and none is left out: a batch at a time. */
+    private void allSpans() {
+        int count = candidates.list(0, batch.spans);
+        while (count > 0) {
+            int next = batch.spans[count - 1] + 1;
+            retainInWindow(count);
+            flush();
+            count = candidates.list(next, batch.spans);
+        }
+    }
+
+    private void retainInWindow(int count) {
+        int[] spans = batch.spans;
+        int[] intervals = batch.intervals;
+        long after = axis.startNanos();
+        long until = axis.endNanos();
+        int kept = 0;
+        for (int i = 0; i < count; i++) {
+            int span = spans[i];
+            long time = starts[span];
+            if (time > after && time <= until) {
+                spans[kept] = span;
+                intervals[kept++] = (int) step.divide(time - after - 1);
             }
         }
+        Arrays.fill(batch.weights, 0, kept, 1);
+        batch.count = kept;
     }
 
     private void traces() {
