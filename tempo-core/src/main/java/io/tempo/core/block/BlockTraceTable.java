@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A row group of a block as columns. Each leaf is decoded when it is first needed, over the whole
- * row group; what is kept is values and first positions, not levels.
+ * A row group of a block, or one trace of it, as columns. Each leaf is decoded when it is first
+ * needed, over all these rows; what is kept is values and first positions, not levels.
  */
 final class BlockTraceTable implements TraceTable {
 
@@ -35,6 +35,7 @@ final class BlockTraceTable implements TraceTable {
     private final RowRange rows;
     private final BlockSchema schema;
     private final StoredTrees trees;
+    private final SingleRows singleRows;
 
     private final long[][] numbers = new long[NumberField.values().length][];
     private final StringColumn[] strings = new StringColumn[StringField.values().length];
@@ -59,6 +60,7 @@ final class BlockTraceTable implements TraceTable {
         this.rows = rows;
         this.schema = rows.schema;
         this.trees = new StoredTrees(this, rows);
+        this.singleRows = new SingleRows(rows);
     }
 
     @Override
@@ -222,7 +224,8 @@ final class BlockTraceTable implements TraceTable {
 
     @Override
     public boolean mayContain(AttributeScope scope, String key, byte[] value) {
-        if (scope == AttributeScope.LINK && schema.spanLinks >= 0) {
+        // A few rows are read sooner than the dictionary of all is searched.
+        if (!rows.isWhole() || scope == AttributeScope.LINK && schema.spanLinks >= 0) {
             return true;
         }
         return read(() -> attributes(scope).mayContain(key, value));
@@ -231,7 +234,7 @@ final class BlockTraceTable implements TraceTable {
     @Override
     public boolean mayContain(StringField field, byte[] value) {
         int leaf = leaf(field);
-        if (leaf < 0) {
+        if (leaf < 0 || !rows.isWhole()) {
             return true;
         }
         StringColumn column = strings[field.ordinal()];
@@ -260,6 +263,16 @@ final class BlockTraceTable implements TraceTable {
     }
 
     @Override
+    public int tracesWorthReadingAlone() {
+        return read(singleRows::worthReading);
+    }
+
+    @Override
+    public TraceTable traceAlone(int trace) {
+        return new BlockTraceTable(singleRows.row(trace));
+    }
+
+    @Override
     public long bytesRead() {
         return rows.file.bytesRead();
     }
@@ -277,17 +290,15 @@ final class BlockTraceTable implements TraceTable {
     }
 
     private long[] readNumbers(NumberField field) throws IOException {
-        Structure structure = rows.structure();
-        int spans = structure.spanCount();
         return switch (field) {
-            case TRACE_START -> numbers(schema.traceStart, structure.traceCount());
-            case TRACE_DURATION -> numbers(schema.traceDuration, structure.traceCount());
-            case SPAN_ID -> ids(schema.spanId, spans);
-            case SPAN_PARENT_ID -> ids(schema.spanParentId, spans);
-            case SPAN_START -> numbers(schema.spanStart, spans);
-            case SPAN_DURATION -> numbers(schema.spanDuration, spans);
-            case SPAN_KIND -> numbers(schema.spanKind, spans);
-            case SPAN_STATUS -> numbers(schema.spanStatusCode, spans);
+            case TRACE_START -> numbers(schema.traceStart, traceCount());
+            case TRACE_DURATION -> numbers(schema.traceDuration, traceCount());
+            case SPAN_ID -> ids(schema.spanId, spanCount());
+            case SPAN_PARENT_ID -> ids(schema.spanParentId, spanCount());
+            case SPAN_START -> numbers(schema.spanStart, spanCount());
+            case SPAN_DURATION -> numbers(schema.spanDuration, spanCount());
+            case SPAN_KIND -> numbers(schema.spanKind, spanCount());
+            case SPAN_STATUS -> numbers(schema.spanStatusCode, spanCount());
             case SPAN_NESTED_SET_LEFT -> trees.left();
             case SPAN_NESTED_SET_RIGHT -> trees.right();
             case SPAN_NESTED_SET_PARENT -> trees.parent();
@@ -361,14 +372,13 @@ final class BlockTraceTable implements TraceTable {
                 return new StringColumn(encodedLinks().linkSpanId, encodedLinks().strings);
             }
         }
-        Structure structure = rows.structure();
         int owners =
                 switch (field) {
-                    case TRACE_ROOT_NAME, TRACE_ROOT_SERVICE -> structure.traceCount();
-                    case SPAN_NAME, SPAN_STATUS_MESSAGE, SPAN_TRACE_STATE -> structure.spanCount();
-                    case SCOPE_NAME, SCOPE_VERSION -> structure.scopeCount();
-                    case EVENT_NAME -> spanEventStart()[structure.spanCount()];
-                    case LINK_TRACE_ID, LINK_SPAN_ID -> spanLinkStart()[structure.spanCount()];
+                    case TRACE_ROOT_NAME, TRACE_ROOT_SERVICE -> traceCount();
+                    case SPAN_NAME, SPAN_STATUS_MESSAGE, SPAN_TRACE_STATE -> spanCount();
+                    case SCOPE_NAME, SCOPE_VERSION -> scopeCount();
+                    case EVENT_NAME -> spanEventStart()[spanCount()];
+                    case LINK_TRACE_ID, LINK_SPAN_ID -> spanLinkStart()[spanCount()];
                 };
         if (owners == 0) {
             return new StringColumn(new int[0], ByteStrings.EMPTY);

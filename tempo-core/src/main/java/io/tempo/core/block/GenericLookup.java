@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * Finds the values of one key in the generic attribute list of a whole row group. Keys are decoded
+ * Finds the values of one key in the generic attribute list of some rows. Keys are decoded
  * once. Leaves of numbers, which are small, come first: of these only the definition levels are
  * decoded, which tell whose values they are, and the values themselves if some are the key's. Of a
  * key with numbers only, nothing of the texts is read.
@@ -18,8 +18,8 @@ import java.util.Arrays;
  * them: many keys cost little more than one.
  *
  * <p>Where no attribute of a leaf has several values, its entries are one to one those of the keys,
- * and a value's position is the number of values before its entry. Other leaves are read with all
- * their levels.
+ * and a value's position is the number of values before its entry. Other leaves, and those of a part
+ * of a row group, are read with all their levels.
  */
 final class GenericLookup {
 
@@ -122,7 +122,6 @@ final class GenericLookup {
     /**
      * Reads the keys.
      *
-     * @param rows a whole row group
      * @param ownerLevel as in {@link GenericAttributes#read}
      */
     static GenericLookup read(RowRange rows, AttributeLeaves leaves, int ownerLevel, int owners)
@@ -264,7 +263,7 @@ final class GenericLookup {
     }
 
     private void read(Leaf leaf) throws IOException {
-        if (rows.entries(leaf.ordinal) == keyEntries) {
+        if (rows.hasOneEntryEach(leaf.ordinal, keyEntries)) {
             if (leaf.isNumber()) {
                 leaf.definition = rows.readDefinitionLevels(leaf.ordinal);
             } else {

@@ -54,6 +54,16 @@ final class RowRange {
         return toRow - fromRow;
     }
 
+    /** Whether these are all rows of the row group. */
+    boolean isWhole() {
+        return whole;
+    }
+
+    /** One of these rows, through the same view of the file. */
+    RowRange row(int row) {
+        return new RowRange(schema, file, name, rowGroup, fromRow + row, fromRow + row + 1);
+    }
+
     /** Whether the version has the leaf and its chunk may hold a value; reads nothing. */
     boolean mayHaveValues(int leaf) {
         return leaf >= 0 && file.mayHaveValues(rowGroup, leaf);

@@ -102,6 +102,25 @@ public interface TraceTable {
     /** Counts per service of one stored trace. */
     ServiceStats serviceStats(int trace);
 
+    /**
+     * How many traces, each {@linkplain #traceAlone read alone}, cost about as much as the same
+     * columns of the whole table. 0 where that never pays: in memory, and in object storage, where
+     * each page would be a request. May fall to 0 when single traces prove costly.
+     */
+    default int tracesWorthReadingAlone() {
+        return 0;
+    }
+
+    /**
+     * A table of one of the traces, which reads only the pages that hold it. Its bytes count as
+     * this table's, and its {@link #attributeKeys} may include those of other traces.
+     *
+     * @throws UnsupportedOperationException if this table has no pages
+     */
+    default TraceTable traceAlone(int trace) {
+        throw new UnsupportedOperationException("a table in memory has no pages");
+    }
+
     /** Bytes read from storage for this table so far; 0 for live data. */
     long bytesRead();
 

@@ -504,8 +504,13 @@ final class ChunkDecoder {
             case BIT_PACKED, DELTA_LENGTH_BYTE_ARRAY, DELTA_BYTE_ARRAY, BYTE_STREAM_SPLIT ->
                     throw unsupported(encoding);
         }
-        if (chunk.leaf().annotation() == Annotation.UINT32 && type == PhysicalType.INT32) {
-            for (int i = values; i < values + count; i++) {
+        widenUnsigned(chunk.leaf(), numbers, values, count);
+    }
+
+    /** Undoes the sign extension of numbers, if their leaf is of unsigned INT32. */
+    static void widenUnsigned(Leaf leaf, long[] numbers, int at, int count) {
+        if (leaf.annotation() == Annotation.UINT32 && leaf.type() == PhysicalType.INT32) {
+            for (int i = at; i < at + count; i++) {
                 numbers[i] &= 0xFFFFFFFFL;
             }
         }

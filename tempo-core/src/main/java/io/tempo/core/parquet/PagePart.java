@@ -16,9 +16,6 @@ final class PagePart {
 
     /** Whether values of the page can be decoded without keeping those before them. */
     static boolean isPossible(Leaf leaf, Page page) {
-        if (leaf.annotation() == Annotation.UINT32) {
-            return false;
-        }
         PhysicalType type = leaf.type();
         return switch (page.encoding()) {
             case RLE_DICTIONARY, PLAIN_DICTIONARY -> true;
@@ -124,6 +121,9 @@ final class PagePart {
             }
         } else {
             numbers = numbers(leaf.type(), page.encoding(), in, firstValue, endValue);
+        }
+        if (numbers != null) {
+            ChunkDecoder.widenUnsigned(leaf, numbers, 0, values);
         }
         return new LeafData(end - first, repetition, definition, values, ids, strings, numbers);
     }

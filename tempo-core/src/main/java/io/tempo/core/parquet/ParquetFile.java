@@ -156,6 +156,18 @@ public final class ParquetFile {
         return chunk(rowGroup, leaf).length();
     }
 
+    /**
+     * How many pages of a chunk {@link #readRows} can read singly at little cost: none without an
+     * offset index, and none where each read is a request.
+     */
+    public int seekablePages(int rowGroup, int leaf) throws IOException {
+        if (reader().readsSideBySide()) {
+            return 0;
+        }
+        PageOffsets offsets = indexes.offsets(chunk(rowGroup, leaf), fetcher);
+        return offsets == null ? 0 : offsets.pages();
+    }
+
     /** Length of the footer in bytes, without the eight bytes after it. */
     public int footerSize() {
         return footer.size();

@@ -30,6 +30,13 @@ final class Candidates {
     private int[] traces = new int[64];
     private int size;
 
+    /**
+     * What a result shows of a trace beside its root and its times.
+     *
+     * @param services null for none
+     */
+    record Match(List<SpanSetMatch> spanSets, ServiceStats services) {}
+
     Candidates(TraceTable table, TopTraces result) {
         this.table = table;
         this.result = result;
@@ -46,10 +53,48 @@ final class Candidates {
     }
 
     /**
-     * @param spanSets what matches in a trace; null if it does not match after all
-     * @param withServices whether results carry counts per service
+     * Adds every trace in the window of a request that the result has room for.
+     *
+     * @return false if these are more than {@code most}; this object is of no use then
      */
-    void offer(boolean withServices, IntFunction<List<SpanSetMatch>> spanSets) {
+    boolean addAllThatMayEnter(SearchRequest request, int most) {
+        long threshold = result.thresholdNanos();
+        long floor = result.floorNanos();
+        int count = table.traceCount();
+        for (int trace = 0; trace < count && size <= most; trace++) {
+            if (!isBelow(ranks[trace], threshold) && isInWindow(request, trace)) {
+                add(trace);
+            }
+        }
+        // Other parts of traces in the result. Last, since only this needs the ids.
+        for (int trace = 0; trace < count && size <= most; trace++) {
+            if (isBelow(ranks[trace], threshold)
+                    && isInWindow(request, trace)
+                    && mayEnterAbove(floor, trace)) {
+                add(trace);
+            }
+        }
+        return size <= most;
+    }
+
+    private boolean isInWindow(SearchRequest request, int trace) {
+        return request.overlaps(starts[trace], durations[trace]);
+    }
+
+    /** How many of them rank high enough for the result as it is now. */
+    int contenders() {
+        long threshold = result.thresholdNanos();
+        int count = 0;
+        for (int i = 0; i < size; i++) {
+            count += isBelow(ranks[traces[i]], threshold) ? 0 : 1;
+        }
+        return count;
+    }
+
+    /**
+     * @param matches what matches in a trace; null if it does not match after all
+     */
+    void offer(IntFunction<Match> matches) {
         // A heap, since usually only the first few are ever taken.
         for (int i = size / 2 - 1; i >= 0; i--) {
             sink(i);
@@ -61,33 +106,36 @@ final class Candidates {
             TraceId id = table.traceId(trace);
             if (!mayEnter(trace, id)) {
                 if (isBelow(ranks[trace], result.thresholdNanos())) {
-                    offerKnown(withServices, spanSets);
+                    offerKnown(matches);
                     return;
                 }
                 continue;
             }
-            offer(trace, id, withServices, spanSets);
+            offer(trace, id, matches);
         }
     }
 
     /** No new trace has room any more, but other parts of those in the result may be here. */
-    private void offerKnown(boolean withServices, IntFunction<List<SpanSetMatch>> spanSets) {
+    private void offerKnown(IntFunction<Match> matches) {
+        long floor = result.floorNanos();
         for (int i = 0; i < size; i++) {
-            TraceId id = table.traceId(traces[i]);
-            if (mayEnter(traces[i], id)) {
-                offer(traces[i], id, withServices, spanSets);
+            if (mayEnterAbove(floor, traces[i])) {
+                offer(traces[i], table.traceId(traces[i]), matches);
             }
         }
+    }
+
+    private boolean mayEnterAbove(long floor, int trace) {
+        return !isBelow(ranks[trace], floor) && mayEnter(trace, table.traceId(trace));
     }
 
     private boolean mayEnter(int trace, TraceId id) {
         return result.mayEnter(id, starts[trace], durations[trace]);
     }
 
-    private void offer(
-            int trace, TraceId id, boolean withServices, IntFunction<List<SpanSetMatch>> spanSets) {
-        List<SpanSetMatch> sets = spanSets.apply(trace);
-        if (sets == null) {
+    private void offer(int trace, TraceId id, IntFunction<Match> matches) {
+        Match match = matches.apply(trace);
+        if (match == null) {
             return;
         }
         StringColumn services = table.strings(StringField.TRACE_ROOT_SERVICE);
@@ -103,12 +151,11 @@ final class Candidates {
                         rootNames.get(names.ids()[trace]),
                         starts[trace],
                         durations[trace],
-                        sets,
-                        withServices ? services(trace) : Map.of()));
+                        match.spanSets(),
+                        match.services() == null ? Map.of() : services(match.services())));
     }
 
-    private Map<String, ServiceCounts> services(int trace) {
-        ServiceStats stats = table.serviceStats(trace);
+    private static Map<String, ServiceCounts> services(ServiceStats stats) {
         Map<String, ServiceCounts> services = HashMap.newHashMap(stats.services().length);
         for (int i = 0; i < stats.services().length; i++) {
             services.put(

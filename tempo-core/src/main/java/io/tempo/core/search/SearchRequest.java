@@ -29,4 +29,11 @@ public record SearchRequest(
                 spansPerSpanSet,
                 cancelled);
     }
+
+    /** Whether a trace is in the window; its times are nanoseconds, unsigned. */
+    boolean overlaps(long traceStart, long traceDuration) {
+        return (startNanos == 0 && endNanos == 0)
+                || (Long.compareUnsigned(traceStart, endNanos) <= 0
+                        && Long.compareUnsigned(traceStart + traceDuration, startNanos) >= 0);
+    }
 }

@@ -173,7 +173,7 @@ public final class TagSearch implements TraceSearch {
                     candidates.add(t);
                 }
             }
-            candidates.offer(false, t -> List.of());
+            candidates.offer(t -> new Candidates.Match(List.of(), null));
         }
         stats.add(table.traceCount(), possible ? table.spanCount() : 0, table.bytesRead());
     }

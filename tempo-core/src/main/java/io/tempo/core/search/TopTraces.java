@@ -70,6 +70,16 @@ public final class TopTraces {
         this.wanted = wanted;
     }
 
+    /** How many traces are kept at most. */
+    int limit() {
+        return limit;
+    }
+
+    /** Nothing that ranks below this enters, not even a part of a trace that is kept. */
+    long floorNanos() {
+        return floorNanos.getAsLong();
+    }
+
     /** Which traces are preferred. */
     public TraceOrder order() {
         return order;

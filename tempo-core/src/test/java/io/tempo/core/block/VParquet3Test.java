@@ -98,6 +98,10 @@ class VParquet3Test {
         assertThat(TableContents.of(table))
                 .isEqualTo(TableContents.of(new SpanTable(reader.readRows(0, 0, 2))));
         assertThat(table.attributeKeys(AttributeScope.LINK)).containsExactly("why");
+        for (int trace = 0; trace < 2; trace++) {
+            assertThat(TableContents.of(table.traceAlone(trace)))
+                    .isEqualTo(TableContents.of(new SpanTable(reader.readRows(0, trace, trace + 1))));
+        }
     }
 
     private static BlockReader block() throws IOException {
