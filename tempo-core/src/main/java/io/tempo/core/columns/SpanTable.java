@@ -5,12 +5,15 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * Spans in memory as traces that can be searched: the live side of {@link TraceTable}. Spans come
@@ -25,6 +28,9 @@ public final class SpanTable implements TraceTable {
     /** How many answers to "does this text occur" are kept. */
     private static final int MAX_KNOWN = 1024;
 
+    /** Of each scope. A column takes 9 bytes for each owner, also for those without the key. */
+    private static final int MAX_ATTRIBUTE_COLUMNS = 16;
+
     /** Stands for the id of a key that no owner has. */
     private static final int NO_KEY = -1;
 
@@ -34,8 +40,9 @@ public final class SpanTable implements TraceTable {
     private final Map<StringField, StringColumn> texts = new EnumMap<>(StringField.class);
     private final Map<AttributeScope, Map<String, Integer>> keys =
             new EnumMap<>(AttributeScope.class);
-    private final Map<AttributeScope, Map<String, AttributeColumn>> attributes =
+    private final Map<AttributeScope, SequencedMap<String, AttributeColumn>> attributes =
             new EnumMap<>(AttributeScope.class);
+    private final Map<AttributeScope, AttributeIndex> indexes = new EnumMap<>(AttributeScope.class);
     private final Map<String, Boolean> known = new HashMap<>();
     private int[] spanResource;
     private int[] spanScope;
@@ -160,9 +167,29 @@ public final class SpanTable implements TraceTable {
         if (keyId == null) {
             return null;
         }
-        return attributes
-                .computeIfAbsent(scope, s -> new HashMap<>())
-                .computeIfAbsent(key, k -> loadAttribute(scope, keyId));
+        SequencedMap<String, AttributeColumn> kept =
+                attributes.computeIfAbsent(scope, s -> new LinkedHashMap<>());
+        AttributeColumn column = kept.computeIfAbsent(key, k -> loadAttribute(scope, keyId));
+        kept.putLast(key, column);
+        if (kept.size() > MAX_ATTRIBUTE_COLUMNS) {
+            kept.pollFirstEntry();
+        }
+        return column;
+    }
+
+    @Override
+    public synchronized AttributeEntries attributeEntries(AttributeScope scope, String key) {
+        Integer keyId = keys(scope).get(key);
+        if (keyId == null || isServiceName(scope, keyId)) {
+            return TraceTable.super.attributeEntries(scope, key);
+        }
+        return indexes.computeIfAbsent(scope, s -> new AttributeIndex(c, attributesOf(s), owners(s)))
+                .entries(keyId);
+    }
+
+    @Override
+    public synchronized void releaseAttributes(AttributeScope scope) {
+        indexes.remove(scope);
     }
 
     @Override
@@ -285,21 +312,28 @@ public final class SpanTable implements TraceTable {
         };
     }
 
-    private AttributeColumn loadAttribute(AttributeScope scope, int key) {
-        AttributeColumns a = attributesOf(scope);
+    /** The columns' ordinal of each owner of the table. */
+    private int[] owners(AttributeScope scope) {
         return switch (scope) {
-            case SPAN -> pick(a, key, layout.spans, layout.spanCount);
-            case RESOURCE -> {
-                AttributeColumn column = pick(a, key, null, c.resourceCount);
-                if (key == keys(scope).getOrDefault(SERVICE_NAME, NO_KEY)) {
-                    nameServices(column);
-                }
-                yield column;
-            }
-            case EVENT -> pick(a, key, events(), events().length);
-            case LINK -> pick(a, key, links(), links().length);
-            case INSTRUMENTATION -> pick(a, key, null, c.scopeCount);
+            case SPAN -> Arrays.copyOf(layout.spans, layout.spanCount);
+            case RESOURCE -> IntStream.range(0, c.resourceCount).toArray();
+            case EVENT -> events();
+            case LINK -> links();
+            case INSTRUMENTATION -> IntStream.range(0, c.scopeCount).toArray();
         };
+    }
+
+    private AttributeColumn loadAttribute(AttributeScope scope, int key) {
+        AttributeColumn column = pick(attributesOf(scope), key, owners(scope));
+        if (isServiceName(scope, key)) {
+            nameServices(column);
+        }
+        return column;
+    }
+
+    private boolean isServiceName(AttributeScope scope, int key) {
+        return scope == AttributeScope.RESOURCE
+                && key == keys(scope).getOrDefault(SERVICE_NAME, NO_KEY);
     }
 
     /** Gives resources without a service name an empty one. */
@@ -312,12 +346,13 @@ public final class SpanTable implements TraceTable {
         }
     }
 
-    /** The first value of a key for each owner; {@code owners} null stands for all, in order. */
-    private AttributeColumn pick(AttributeColumns a, int key, int[] owners, int count) {
+    /** The first value of a key for each owner. */
+    private AttributeColumn pick(AttributeColumns a, int key, int[] owners) {
+        int count = owners.length;
         byte[] types = new byte[count];
         long[] values = new long[count];
         for (int i = 0; i < count; i++) {
-            int owner = owners == null ? i : owners[i];
+            int owner = owners[i];
             int to = a.start()[owner + 1];
             for (int e = a.start()[owner]; e < to; e++) {
                 if (a.key()[e] == key) {

@@ -1,9 +1,8 @@
 package io.tempo.core.search;
 
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.columns.TraceTable.AttributeColumn;
+import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.model.ValueType;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.QueryPlan;
 
@@ -88,6 +87,7 @@ public final class TagNames {
         if (!selection.isEmpty()) {
             for (AttributeScope scope : List.copyOf(names.keySet())) {
                 collect(table, selection, scope);
+                table.releaseAttributes(scope);
             }
         }
         stats.add(table.traceCount(), selection.size(), table.bytesRead());
@@ -100,18 +100,16 @@ public final class TagNames {
                 return;
             }
             if (!knows(scope, key)
-                    && (owners == null || occurs(table.attribute(scope, key), owners))) {
+                    && (owners == null || occurs(table.attributeEntries(scope, key), owners))) {
                 add(scope, key);
             }
         }
     }
 
-    private static boolean occurs(AttributeColumn column, Bits owners) {
-        if (column != null) {
-            for (int o = owners.next(0); o < owners.size(); o = owners.next(o + 1)) {
-                if (column.types()[o] != ValueType.NIL) {
-                    return true;
-                }
+    private static boolean occurs(AttributeEntries entries, Bits owners) {
+        for (int row = 0; entries != null && row < entries.count(); row++) {
+            if (owners.get(entries.owners()[row])) {
+                return true;
             }
         }
         return false;

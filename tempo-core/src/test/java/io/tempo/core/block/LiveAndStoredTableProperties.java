@@ -120,6 +120,20 @@ class LiveAndStoredTableProperties {
         }
     }
 
+    @Property(tries = 60)
+    void rowsOfAttributesInMemoryAreThoseOfTheirColumns(@ForAll long seed) {
+        RandomTraces random = new RandomTraces(new Random(seed));
+        TraceTable live = new SpanTable(Traces.columns(random.request().toByteArray()));
+        for (AttributeScope scope : AttributeScope.values()) {
+            for (String key : live.attributeKeys(scope)) {
+                assertThat(rows(live.attributeEntries(scope, key)))
+                        .as("%s %s", scope, key)
+                        .isEqualTo(rows(AttributeEntries.of(live.attribute(scope, key))));
+            }
+            assertThat(live.attributeEntries(scope, "not there")).isNull();
+        }
+    }
+
     /** What each owner has. */
     private static Map<Integer, String> rows(AttributeEntries entries) {
         byte[] types = entries.types();

@@ -47,6 +47,11 @@ public record TagNamesTask(
             }
 
             @Override
+            public boolean needsAttributes() {
+                return true;
+            }
+
+            @Override
             public boolean isDone() {
                 return names.isFull();
             }

@@ -1,0 +1,73 @@
+package io.tempo.core.columns;
+
+import io.tempo.core.columns.TraceTable.AttributeEntries;
+import io.tempo.core.model.ValueType;
+
+/**
+ * The attributes of some owners in memory, sorted by key. With it, a look at all keys costs time
+ * and memory by the number of attributes, not by keys times owners. Immutable.
+ */
+final class AttributeIndex {
+
+    private final SpanColumns columns;
+    private final AttributeColumns attributes;
+
+    /** By string id of a key: its first place in the arrays below. The next key's is its end. */
+    private final int[] keyStart;
+
+    /** Ascending within a key. */
+    private final int[] owners;
+
+    private final int[] entries;
+
+    /**
+     * Sorts the attributes by counting them.
+     *
+     * @param ordinals for each owner of a table, its ordinal in {@code attributes}
+     */
+    AttributeIndex(SpanColumns columns, AttributeColumns attributes, int[] ordinals) {
+        this.columns = columns;
+        this.attributes = attributes;
+        int[] start = attributes.start();
+        int[] keys = attributes.key();
+        keyStart = new int[columns.strings.size() + 2];
+        for (int ordinal : ordinals) {
+            for (int entry = start[ordinal]; entry < start[ordinal + 1]; entry++) {
+                keyStart[keys[entry] + 2]++;
+            }
+        }
+        for (int i = 1; i < keyStart.length; i++) {
+            keyStart[i] += keyStart[i - 1];
+        }
+        owners = new int[keyStart[keyStart.length - 1]];
+        entries = new int[owners.length];
+        for (int owner = 0; owner < ordinals.length; owner++) {
+            int ordinal = ordinals[owner];
+            for (int entry = start[ordinal]; entry < start[ordinal + 1]; entry++) {
+                int place = keyStart[keys[entry] + 1]++;
+                owners[place] = owner;
+                entries[place] = entry;
+            }
+        }
+    }
+
+    /** The first value of a key for each owner that has one; in new arrays. */
+    AttributeEntries entries(int key) {
+        int most = keyStart[key + 1] - keyStart[key];
+        int[] found = new int[most];
+        byte[] types = new byte[most];
+        long[] values = new long[most];
+        int count = 0;
+        int previous = -1;
+        for (int place = keyStart[key]; place < keyStart[key + 1]; place++) {
+            byte type = attributes.type()[entries[place]];
+            if (owners[place] != previous && type != ValueType.NIL) {
+                found[count] = owners[place];
+                types[count] = type;
+                values[count++] = attributes.value()[entries[place]];
+            }
+            previous = owners[place];
+        }
+        return new AttributeEntries(count, found, types, values, columns.strings, columns.elements);
+    }
+}
