@@ -34,6 +34,8 @@ final class GenericAttributes {
 
     final ByteStrings keys;
 
+    private final KeyFinder keyFinder;
+
     /** Definition levels of the keys; null if every entry has a key. */
     final byte[] keyDefinition;
 
@@ -74,6 +76,7 @@ final class GenericAttributes {
         this.start = start;
         this.count = key == null ? 0 : key.valueCount();
         this.keys = key == null ? ByteStrings.EMPTY : key.strings();
+        this.keyFinder = new KeyFinder(keys);
         this.keyDefinition = key == null || key.entries() == count ? null : key.definition();
         this.keyIds = key == null ? new int[0] : distinct(key.ids(), count, keys);
     }
@@ -96,7 +99,7 @@ final class GenericAttributes {
 
     /** The id of a key, or -1 if no owner has it. */
     int findKey(byte[] key) {
-        return keys.find(key);
+        return keyFinder.find(key);
     }
 
     /** Decodes the values. */

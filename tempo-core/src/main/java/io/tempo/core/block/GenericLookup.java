@@ -307,6 +307,11 @@ final class GenericLookup {
         pending = kept;
     }
 
+    /** Whether a key is among {@link #keys()}. */
+    boolean has(byte[] key) {
+        return keys.findKey(key) >= 0;
+    }
+
     /** How many attributes have a key. */
     int attributesOf(byte[] key) {
         int keyId = keys.findKey(key);

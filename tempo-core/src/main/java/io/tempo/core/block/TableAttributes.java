@@ -78,7 +78,7 @@ final class TableAttributes {
     AttributeEntries entries(String key) throws IOException {
         byte[] keyBytes = key.getBytes(StandardCharsets.UTF_8);
         boolean service = serviceNameLeaf >= 0 && key.equals(TraceTable.SERVICE_NAME);
-        boolean generically = owners > 0 && mayContain(leaves.key(), keyBytes);
+        boolean generically = owners > 0 && mayBeGeneric(keyBytes);
         List<Integer> ownLeaves = ownLeaves(key);
         int places = ownLeaves.size() + (generically ? 1 : 0);
         if (service || places > 1 || columns.containsKey(key)) {
@@ -145,6 +145,10 @@ final class TableAttributes {
                         || mayContain(leaves.value(), value));
     }
 
+    private boolean mayBeGeneric(byte[] key) throws IOException {
+        return generic != null ? generic.has(key) : mayContain(leaves.key(), key);
+    }
+
     private boolean mayContain(int leaf, byte[] value) throws IOException {
         ByteStrings dictionary = dictionary(leaf);
         return dictionary != null ? dictionary.find(value) >= 0 : rows.mayContain(leaf, value);
@@ -191,7 +195,7 @@ final class TableAttributes {
             addOwn(leaf, column.types, column);
         }
         byte[] keyBytes = key.getBytes(StandardCharsets.UTF_8);
-        if (mayContain(leaves.key(), keyBytes)) {
+        if (mayBeGeneric(keyBytes)) {
             addGeneric(keyBytes, column.types, column);
         }
         for (int owner = 0; unnamed >= 0 && owner < owners; owner++) {
