@@ -20,6 +20,11 @@ import java.util.function.IntFunction;
  */
 final class Candidates {
 
+    /** Traces are tried by rank until this part of them has failed to match, and at least so many. */
+    private static final int MISSES_BY_RANK_PART = 16;
+
+    private static final int MIN_MISSES_BY_RANK = 256;
+
     private final TraceTable table;
     private final TopTraces result;
     private final long[] starts;
@@ -29,6 +34,7 @@ final class Candidates {
     private final long[] ranks;
     private int[] traces = new int[64];
     private int size;
+    private int misses;
 
     /**
      * What a result shows of a trace beside its root and its times.
@@ -99,14 +105,22 @@ final class Candidates {
         for (int i = size / 2 - 1; i >= 0; i--) {
             sink(i);
         }
+        int maxMisses = size / MISSES_BY_RANK_PART;
         while (size > 0) {
+            if (misses > Math.max(MIN_MISSES_BY_RANK, maxMisses)) {
+                // Matches are rare, so most traces are tried: cheaper in the order of the columns.
+                Arrays.sort(traces, 0, size);
+                offerRest(matches);
+                return;
+            }
             int trace = traces[0];
             traces[0] = traces[--size];
             sink(0);
             TraceId id = table.traceId(trace);
             if (!mayEnter(trace, id)) {
                 if (isBelow(ranks[trace], result.thresholdNanos())) {
-                    offerKnown(matches);
+                    // No new trace has room, but other parts of those in the result may be here.
+                    offerRest(matches);
                     return;
                 }
                 continue;
@@ -115,8 +129,7 @@ final class Candidates {
         }
     }
 
-    /** No new trace has room any more, but other parts of those in the result may be here. */
-    private void offerKnown(IntFunction<Match> matches) {
+    private void offerRest(IntFunction<Match> matches) {
         long floor = result.floorNanos();
         for (int i = 0; i < size; i++) {
             if (mayEnterAbove(floor, traces[i])) {
@@ -136,6 +149,7 @@ final class Candidates {
     private void offer(int trace, TraceId id, IntFunction<Match> matches) {
         Match match = matches.apply(trace);
         if (match == null) {
+            misses++;
             return;
         }
         StringColumn services = table.strings(StringField.TRACE_ROOT_SERVICE);

@@ -107,6 +107,19 @@ class TableSearchTest {
     }
 
     @Test
+    void theNewestOfRareMatchesAreFound() {
+        TestSpans rare = new TestSpans();
+        for (int t = 1; t <= TRACES; t++) {
+            rare.begin(traceId(t), 1, 0).time(t * SECOND, t % 700 == 0 ? 9 : 1).end();
+        }
+        TopTraces result = newest(3, 0);
+        search("{ } | avg(duration) > 5ns", new SpanTable(rare.columns()), TRACES, result);
+        assertThat(result.results())
+                .extracting(trace -> trace.startNanos() / SECOND)
+                .containsExactly(7_700L, 7_000L, 6_300L);
+    }
+
+    @Test
     void fewResultsReadFewPages() {
         long few =
                 search("{ status = error }", block.table(0), TRACES, newest(2, 0)).inspectedBytes();
