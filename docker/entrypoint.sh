@@ -6,9 +6,12 @@ main=io.tempo.app.Main
 # are not for them.
 command=
 cache=tempo
+previous=
 case "$1" in query|blocks|export|redact|loadgen) command=$1 ;; esac
 for argument; do
     # Components load other classes than a process that is all of them.
+    case "$previous" in -target|--target) argument=-target=$argument ;; esac
+    previous=$argument
     case "$argument" in
         -target=all|--target=all) ;;
         -target=*|--target=*) cache=component ;;
@@ -17,6 +20,20 @@ for argument; do
         -health|--health|-help|--help|-version|--version|-config.verify|--config.verify) command=question ;;
     esac
 done
+# MiB of the young generation: 40 for each processor, at least 80, and at most an eighth of the
+# memory. Limits are in the files of cgroup version 2 or 1.
+young_megabytes() {
+    young=$((40 * $(nproc || echo 1)))
+    [ "$young" -ge 80 ] || young=80
+    read -r _ kilobytes _ < /proc/meminfo
+    groups=/sys/fs/cgroup
+    own_group=$groups$(sed -n 's/^0:://p' /proc/self/cgroup)
+    for bytes in ${kilobytes:+$((kilobytes * 1024))} \
+        $(cat "$own_group/memory.max" $groups/memory.max $groups/memory/memory.limit_in_bytes); do
+        [ "$bytes" = max ] || [ $((bytes >> 23)) -ge "$young" ] || young=$((bytes >> 23))
+    done
+    echo "$young"
+} 2> /dev/null
 # The JVM reads these itself, but what its command line says would win over them.
 chosen="$JAVA_TOOL_OPTIONS $JDK_JAVA_OPTIONS $_JAVA_OPTIONS"
 case "$command" in
@@ -32,6 +49,12 @@ case "$command" in
             *) own="$own -XX:Tier4InvocationThreshold=15000 -XX:Tier4MinInvocationThreshold=2000"
                own="$own -XX:Tier4CompileThreshold=40000 -XX:Tier4BackEdgeThreshold=120000"
                own="$own -XX:InlineSmallCode=1000" ;;
+        esac
+        # Likewise, so that one process for everything uses only as much of its heap as it needs.
+        case "$cache $chosen" in
+            component*|*-Xm[nsx]*|*-XX:*RAM*|*HeapSize*|*-XX:+Use*GC*|*-XX:*New*|*Survivor*|*Tenur*|*AdaptiveSize*) ;;
+            *) own="$own -Xmn$(young_megabytes)m -XX:-UseAdaptiveSizePolicy -XX:SurvivorRatio=6"
+               own="$own -XX:MaxTenuringThreshold=1 -Dtempo.heap.soft=true" ;;
         esac
         own="$own $JAVA_OPTS"
         ;;

@@ -12,7 +12,7 @@ class SoftHeapLimitTest {
     private long used;
     private long live;
     private final List<Long> collectedAt = new ArrayList<>();
-    private final SoftHeapLimit limit = new SoftHeapLimit(1000, () -> used, this::collect);
+    private SoftHeapLimit limit = new SoftHeapLimit(1000, 200, () -> used, this::collect);
 
     private void collect() {
         collectedAt.add(used);
@@ -37,7 +37,7 @@ class SoftHeapLimitTest {
     void liveDataMayTakeAllOfTheHeapForFewCollections() {
         live = 1000;
         promote(1000);
-        assertThat(collectedAt).containsExactly(330L, 470L, 610L, 750L, 890L);
+        assertThat(collectedAt).containsExactly(330L, 470L, 611L, 795L);
     }
 
     @Test
@@ -48,5 +48,16 @@ class SoftHeapLimitTest {
         used = 100;
         promote(300);
         assertThat(collectedAt).containsExactly(330L);
+    }
+
+    @Test
+    void mostOfALargeHeapIsUsedOnlyForLiveData() {
+        limit = new SoftHeapLimit(100_000, 100, () -> used, this::collect);
+        live = 100;
+        promote(600);
+        assertThat(collectedAt).containsExactly(311L, 311L);
+        live = 100_000;
+        promote(99_000);
+        assertThat(collectedAt).hasSizeLessThan(30);
     }
 }

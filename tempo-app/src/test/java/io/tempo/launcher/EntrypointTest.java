@@ -6,6 +6,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -20,13 +21,18 @@ import java.util.regex.Pattern;
 final class EntrypointTest {
 
     private static final String CACHE = "-XX:AOTCache=/usr/share/tempo/tempo.aot";
+    private static final String SOFT_LIMIT = "-Dtempo.heap.soft=true";
 
     @TempDir private Path folder;
 
     @BeforeEach
     void printArguments() throws IOException {
-        Path java = Files.writeString(folder.resolve("java"), "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
-        assertThat(java.toFile().setExecutable(true)).isTrue();
+        program("java", "printf '%s\\n' \"$@\"");
+    }
+
+    private void program(String name, String script) throws IOException {
+        Path file = Files.writeString(folder.resolve(name), "#!/bin/sh\n" + script + "\n");
+        assertThat(file.toFile().setExecutable(true)).isTrue();
     }
 
     private List<String> start(Map<String, String> environment, String... arguments)
@@ -68,6 +74,10 @@ final class EntrypointTest {
         String component = "-XX:AOTCache=/usr/share/tempo/component.aot";
         assertThat(start(Map.of(), "-config.file=x", "-target=querier")).contains(component);
         assertThat(start(Map.of(), "--target=live-store")).contains(component);
+        assertThat(start(Map.of(), "-target", "querier"))
+                .contains(component)
+                .endsWith("-target", "querier");
+        assertThat(start(Map.of(), "-target", "all")).contains(CACHE);
         assertThat(start(Map.of(), "--target=all")).contains(CACHE);
         assertThat(start(Map.of())).contains(CACHE);
     }
@@ -82,6 +92,29 @@ final class EntrypointTest {
                 .noneMatch(o -> o.matches("-XX:\\+Use.*GC"))
                 .as("less than the chosen least heap")
                 .containsSubsequence("-Xms8m", "-Xmx64m");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1, max, -Xmn80m",
+        "4, '', -Xmn160m",
+        "4, 9223372036854771712, -Xmn160m",
+        "64, 536870912, -Xmn64m",
+    })
+    void theYoungGenerationSuitsProcessorsAndMemory(int processors, String limit, String young)
+            throws IOException {
+        program("nproc", "echo " + processors);
+        program("cat", "echo " + limit);
+        assertThat(start(Map.of())).contains(young, SOFT_LIMIT);
+        assertThat(start(Map.of(), "-target=querier")).doesNotContain(young, SOFT_LIMIT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-Xmx4g", "-XX:MaxRAMPercentage=70", "-XX:+UseG1GC", "-XX:NewRatio=1"})
+    void generationsAreLeftToWhoChoosesAnythingOfTheHeap(String option) throws IOException {
+        assertThat(start(Map.of("JAVA_OPTS", option)))
+                .doesNotContain(SOFT_LIMIT)
+                .noneMatch(ours -> ours.startsWith("-Xmn"));
     }
 
     @Test

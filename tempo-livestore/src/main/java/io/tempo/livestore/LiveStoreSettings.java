@@ -137,6 +137,6 @@ public record LiveStoreSettings(
      */
     long maxHeadMemoryBytes() {
         long most = memoryLimitBytes / 4;
-        return maxLiveTracesBytes > 0 ? Math.min(most, maxLiveTracesBytes / 3) : most;
+        return maxLiveTracesBytes > 0 ? Math.min(most, maxLiveTracesBytes / 4) : most;
     }
 }
