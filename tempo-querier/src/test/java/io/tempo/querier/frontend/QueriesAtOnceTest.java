@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.testing.Eventually;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
@@ -48,7 +49,6 @@ final class QueriesAtOnceTest {
     private final JobQueue queue =
             new JobQueue(QUERIES, new FrontendMetrics(new SimpleMeterRegistry()));
     private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final List<TestQuery> queries = new ArrayList<>();
     private final AtomicInteger queriersSoFar = new AtomicInteger();
 
@@ -246,7 +246,7 @@ final class QueriesAtOnceTest {
             if (left % 4 == 0) { // some are done by whoever gives them
                 work.run();
             } else {
-                threads.execute(work);
+                Thread.startVirtualThread(work);
             }
             return true;
         }
@@ -336,7 +336,7 @@ final class QueriesAtOnceTest {
             end.get();
         }
         clients.close();
-        threads.close();
-        assertThat(queue.isIdle()).as("-Dqueries.seed=" + SEED).isTrue();
+        // A job may still be on its way to a querier when its query ends.
+        Eventually.until("an idle queue, -Dqueries.seed=" + SEED, queue::isIdle);
     }
 }
