@@ -8,7 +8,7 @@ import java.io.IOException;
 final class SingleRows {
 
     /** A row costs a page of each column, and most columns have fewer pages than start times. */
-    private static final int START_PAGES_A_ROW = 2;
+    private static final int START_PAGES_A_ROW = 3;
 
     /** Single rows may read so many times the bytes of all span ids and start times. */
     private static final int MAX_BYTES_FACTOR = 2;

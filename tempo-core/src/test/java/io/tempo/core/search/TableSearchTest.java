@@ -25,7 +25,7 @@ import java.util.Random;
 class TableSearchTest {
 
     private static final int TRACES = 8_000;
-    private static final int SPANS_A_TRACE = 10;
+    private static final int SPANS_A_TRACE = 16;
     private static final long SECOND = 1_000_000_000L;
 
     private static SpanColumns spans;
@@ -84,8 +84,8 @@ class TableSearchTest {
                 "{ span.nothing = 1 }",
                 "{ status = error } >> { span.size > 500 }",
                 "{ status = error } ~ { status = error }",
-                "{ } | by(resource.service.name) | count() > 7",
-                "{ } | avg(span.size) > 700",
+                "{ } | by(resource.service.name) | count() > 11",
+                "{ } | avg(span.size) > 660",
             })
     void resultsAreThoseOfTheSameSpansInMemory(String query) {
         List<TraceMatch> all =
