@@ -50,7 +50,7 @@ final class SoftHeapLimit {
      * @param collect returns after a full collection
      */
     SoftHeapLimit(long maxBytes, long edenBytes, LongSupplier usedBytes, Runnable collect) {
-        this.usualBytes = Math.min(maxBytes, edenBytes * MAX_EDENS);
+        this.usualBytes = Math.min((double) maxBytes, edenBytes * MAX_EDENS);
         this.usedBytes = usedBytes;
         this.collect = collect;
     }

@@ -113,7 +113,7 @@ final class TableSearch {
     /** Whether the traces that are probably still to be read cost less than whole columns. */
     private boolean isCheaperAlone() {
         int worth = table.tracesWorthReadingAlone();
-        long missing = result.limit() - matchesAlone;
+        long missing = (long) result.limit() - matchesAlone;
         long expected =
                 missing * (tracesAlone + ASSUMED_MATCHES) / (matchesAlone + ASSUMED_MATCHES);
         return tracesAlone < 2 * worth && Math.min(expected, contenders - tracesAlone) <= worth;
