@@ -16,6 +16,7 @@
   <properties>
     <!-- "format" formats the new files instead -->
     <lint>check</lint>
+    <lint.java>java</lint.java>
   </properties>
 
   <dependencies>
@@ -36,7 +37,7 @@
             <phase>verify</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
-              <executable>java</executable>
+              <executable>${lint.java}</executable>
               <workingDirectory>${project.basedir}/..</workingDirectory>
               <arguments>
                 <argument>@${project.basedir}/java.options</argument>
@@ -51,4 +52,13 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Where Maven itself runs on a JDK 25, no toolchain is chosen, and the java on the PATH may be older. -->
+    <profile>
+      <id>own-jdk</id>
+      <activation><jdk>[25,)</jdk></activation>
+      <properties><lint.java>${java.home}/bin/java</lint.java></properties>
+    </profile>
+  </profiles>
 </project>
