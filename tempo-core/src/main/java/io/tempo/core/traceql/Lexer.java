@@ -89,22 +89,35 @@ final class Lexer {
     private int counted;
     private int line = 1;
     private int column = 1;
+    private boolean ended;
 
-    private Lexer(String text) {
+    Lexer(String text) {
         this.text = text;
     }
 
     /** The tokens; the last one, and only that, is {@code END} or {@code ERROR}. */
     static List<Token> tokens(String text) {
         Lexer lexer = new Lexer(text);
-        lexer.run();
+        lexer.get(Integer.MAX_VALUE);
         return lexer.tokens;
     }
 
-    private void run() {
+    /**
+     * The token at an index, or the last one. Reads no further, so a query that is refused early
+     * costs little, however long it is.
+     */
+    Token get(int index) {
+        while (index >= tokens.size() && !ended) {
+            readNext();
+        }
+        return tokens.get(Math.min(index, tokens.size() - 1));
+    }
+
+    private void readNext() {
         try {
-            while (skipBlanks()) {
+            if (skipBlanks()) {
                 token();
+                return;
             }
             tokens.add(Token.of(Token.Type.END, "", position(pos, pos)));
         } catch (BadToken bad) {
@@ -114,6 +127,7 @@ final class Lexer {
                             : bad.offset;
             tokens.add(Token.of(Token.Type.ERROR, bad.getMessage(), position(bad.offset, end)));
         }
+        ended = true;
     }
 
     /** Moves to the next token; false at the end. */
@@ -122,6 +136,8 @@ final class Lexer {
             char c = text.charAt(pos);
             if (c == ' ' || c == '\t' || c == '\n' || c == '\r') {
                 pos++;
+            } else if (c != '/') {
+                return true;
             } else if (text.startsWith("//", pos)) {
                 int end = text.indexOf('\n', pos);
                 pos = end < 0 ? text.length() : end;

@@ -25,11 +25,15 @@ final class Parser {
     private final OperandParser operands;
 
     Parser(String text) {
-        this(Lexer.tokens(text));
+        this(new TokenCursor(new Lexer(text)::get));
     }
 
     Parser(List<Token> tokens) {
-        cursor = new TokenCursor(tokens);
+        this(new TokenCursor(index -> tokens.get(Math.min(index, tokens.size() - 1))));
+    }
+
+    private Parser(TokenCursor cursor) {
+        this.cursor = cursor;
         fields = new FieldParser(cursor);
         operands = new OperandParser(cursor, fields, this);
         metrics = new MetricsParser(cursor, fields, operands);

@@ -2,7 +2,7 @@ package io.tempo.core.traceql;
 
 import io.tempo.core.traceql.TraceQlException.Kind;
 
-import java.util.List;
+import java.util.function.IntFunction;
 
 /**
  * A place in a list of tokens, the mistakes found there, and the limit on how deep a query may
@@ -19,33 +19,32 @@ final class TokenCursor {
      */
     static final int MAX_HEIGHT = 220;
 
-    private final List<Token> tokens;
+    private final IntFunction<Token> tokens;
     private int index;
     private int depth;
 
     /** Height of the tree that was parsed last. */
     private int height;
 
-    TokenCursor(List<Token> tokens) {
+    /**
+     * @param tokens gives the token at an index; beyond the end, the last one
+     */
+    TokenCursor(IntFunction<Token> tokens) {
         this.tokens = tokens;
     }
 
     Token peek() {
-        return tokens.get(index);
+        return tokens.apply(index);
     }
 
     /** The token after {@link #peek}, or the last one. */
     Token peekSecond() {
-        return tokens.get(Math.min(index + 1, tokens.size() - 1));
+        return tokens.apply(index + 1);
     }
 
     /** Takes the next token; stays on the last one. */
     Token next() {
-        Token token = tokens.get(index);
-        if (index < tokens.size() - 1) {
-            index++;
-        }
-        return token;
+        return tokens.apply(index++);
     }
 
     boolean isSymbol(String symbol) {
