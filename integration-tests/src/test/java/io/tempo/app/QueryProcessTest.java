@@ -9,10 +9,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-import picocli.CommandLine;
-
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,14 +41,9 @@ class QueryProcessTest {
             all.addAll(List.of("--start", "" + Golden.WINDOW_START_SECONDS));
             all.addAll(List.of("--end", "" + Golden.WINDOW_END_SECONDS));
         }
-        StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
-        CommandLine command =
-                Main.commandLine()
-                        .setOut(new PrintWriter(out, true))
-                        .setErr(new PrintWriter(err, true));
-        assertThat(command.execute(all.toArray(String[]::new))).as(err.toString()).isZero();
-        return out.toString().lines().toList();
+        Outcome outcome = Outcome.of(all.toArray(String[]::new));
+        assertThat(outcome.code()).as(outcome.err()).isZero();
+        return outcome.out().lines().toList();
     }
 
     @Test

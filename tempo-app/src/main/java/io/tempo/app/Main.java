@@ -23,9 +23,7 @@ public final class Main {
     public static void main(String[] args) {
         setUp();
         endWithLauncher();
-        // What the commands take is long to read, and nothing to a server.
-        boolean isServer = Arrays.stream(args).allMatch(argument -> argument.startsWith("-"));
-        System.exit(commandLine(isServer ? List.of() : TempoCommand.COMMANDS).execute(args));
+        System.exit(commandLineFor(args).execute(args));
     }
 
     /** Sets what libraries and the JVM read when they are first used. */
@@ -61,6 +59,19 @@ public final class Main {
     /** The command line with all commands. */
     static CommandLine commandLine() {
         return commandLine(TempoCommand.COMMANDS);
+    }
+
+    /** The same with only those that the arguments can mean: reading their options takes long. */
+    static CommandLine commandLineFor(String... arguments) {
+        if (Arrays.stream(arguments).allMatch(argument -> argument.startsWith("-"))) {
+            return commandLine(List.of());
+        }
+        for (Class<?> command : TempoCommand.COMMANDS) {
+            if (command.getAnnotation(CommandLine.Command.class).name().equals(arguments[0])) {
+                return commandLine(List.of(command));
+            }
+        }
+        return commandLine();
     }
 
     /**

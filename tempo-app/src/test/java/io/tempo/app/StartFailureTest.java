@@ -58,7 +58,7 @@ final class StartFailureTest {
 
     /** Runs the command line, which must fail; gives what it says, without warnings. */
     private String failure(String... arguments) {
-        int code = Main.commandLine().execute(arguments);
+        int code = Main.commandLineFor(arguments).execute(arguments);
         String all = said.toString(StandardCharsets.UTF_8);
         assertThat(code).as(all).isNotZero();
         assertThat(all).doesNotContain("\tat ");

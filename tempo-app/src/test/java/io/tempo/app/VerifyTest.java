@@ -59,7 +59,7 @@ final class VerifyTest {
 
     private Outcome run(String... arguments) {
         said.reset();
-        int status = Main.commandLine().execute(arguments);
+        int status = Main.commandLineFor(arguments).execute(arguments);
         List<String> lines =
                 new ArrayList<>(said.toString(StandardCharsets.UTF_8).lines().toList());
         lines.removeIf(line -> line.startsWith("warning: ") || line.startsWith("ts="));
