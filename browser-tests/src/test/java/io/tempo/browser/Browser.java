@@ -64,15 +64,19 @@ final class Browser implements AutoCloseable {
 
     private final ChromeDriver driver;
 
+    /** The driver ends only what it has started, which on Debian is a script. */
+    private final List<ProcessHandle> processes;
+
     private Browser(Path program, Path driverProgram) {
         ChromeOptions options = new ChromeOptions();
         options.setBinary(program.toFile());
-        options.addArguments("--headless=new", "--no-sandbox", "--hide-scrollbars");
+        options.addArguments("--headless", "--no-sandbox", "--hide-scrollbars", "--disable-gpu");
         LoggingPreferences logs = new LoggingPreferences();
         logs.enable(LogType.BROWSER, Level.ALL);
         logs.enable(LogType.PERFORMANCE, Level.ALL);
         options.setCapability(ChromeOptions.LOGGING_PREFS, logs);
         options.setExperimentalOption("perfLoggingPrefs", Map.of("enablePage", false));
+        List<ProcessHandle> others = ProcessHandle.current().descendants().toList();
         driver =
                 new ChromeDriver(
                         new ChromeDriverService.Builder()
@@ -80,6 +84,7 @@ final class Browser implements AutoCloseable {
                                 .usingAnyFreePort()
                                 .build(),
                         options);
+        processes = ProcessHandle.current().descendants().filter(p -> !others.contains(p)).toList();
         driver.manage().timeouts().scriptTimeout(HANGS);
         size(1440, 900);
     }
@@ -89,7 +94,9 @@ final class Browser implements AutoCloseable {
      * -Dbrowser=required}.
      */
     static Browser start() {
-        Optional<Path> program = find("chromium", "chromium-browser", "google-chrome");
+        // Chromium's engine without the browser around it needs a fifth less CPU.
+        Optional<Path> program =
+                find("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome");
         Optional<Path> driver = find("chromedriver");
         boolean there = program.isPresent() && driver.isPresent();
         if (!there && "required".equals(System.getProperty("browser"))) {
@@ -324,5 +331,6 @@ final class Browser implements AutoCloseable {
     @Override
     public void close() {
         driver.quit();
+        processes.forEach(ProcessHandle::destroyForcibly);
     }
 }
