@@ -13,6 +13,7 @@
     <module>test-servers/s3proxy</module>
     <module>test-servers/kafka</module>
     <module>tempo-core</module>
+    <module>core-tests</module>
     <module>tempo-distributor</module>
     <module>tempo-livestore</module>
     <module>tempo-blockbuilder</module>
@@ -20,7 +21,6 @@
     <module>tempo-metricsgen</module>
     <module>tempo-backend</module>
     <module>tempo-ui</module>
-    <module>core-tests</module>
     <module>tempo-app</module>
     <module>integration-tests</module>
     <module>browser-tests</module>
@@ -155,7 +155,7 @@
 
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${version.assertj}</version></dependency>
       <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>${version.jqwik}</version></dependency>
-      <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>${version.archunit}</version></dependency>
+      <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${version.archunit}</version></dependency>
       <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><version>${version.testcontainers}</version></dependency>
       <dependency><groupId>org.duckdb</groupId><artifactId>duckdb_jdbc</artifactId><version>${version.duckdb}</version></dependency>
       <dependency><groupId>dev.hardwood</groupId><artifactId>hardwood-core</artifactId><version>${version.hardwood}</version></dependency>
@@ -233,6 +233,8 @@
         <configuration>
           <argLine>${tempo.test.jvmArgs}</argLine>
           <trimStackTrace>false</trimStackTrace>
+          <!-- Each report would repeat the class path. -->
+          <enablePropertiesElement>false</enablePropertiesElement>
           <includes>
             <include>**/*Test.java</include>
             <include>**/*Properties.java</include>
@@ -252,6 +254,8 @@
             <java.util.logging.config.file>${maven.multiModuleProjectDirectory}/.mvn/test-logging.properties</java.util.logging.config.file>
             <!-- As Main sets it. -->
             <io.netty.jfr.enabled>false</io.netty.jfr.enabled>
+            <!-- Keys of tests need no protection, which would cost 10,000 rounds of hashing for each TLS connection. -->
+            <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
             <jqwik.database>${project.build.directory}/jqwik-database</jqwik.database>
           </systemPropertyVariables>
         </configuration>

@@ -1,7 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  The tests of tempo-core that take long, run while the modules that need it are built: those here, with real Kafka brokers and S3 servers, and
-  those of some packages of tempo-core, whose pom.xml leaves them out.
+  Runs the tests of tempo-core while the modules that need it are built, and has those with real Kafka brokers and S3 servers.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
@@ -39,23 +38,6 @@
           <dependenciesToScan>
             <dependency>io.tempo:tempo-core:test-jar</dependency>
           </dependenciesToScan>
-          <!-- What tempo-core's pom.xml excludes. -->
-          <includes combine.self="override">
-            <include>io/tempo/core/block/**/*Test.java</include>
-            <include>io/tempo/core/block/**/*Properties.java</include>
-            <include>io/tempo/core/ingest/kafka/**/*Test.java</include>
-            <include>io/tempo/core/ingest/kafka/**/*Properties.java</include>
-            <include>io/tempo/core/parquet/**/*Test.java</include>
-            <include>io/tempo/core/parquet/**/*Properties.java</include>
-            <include>io/tempo/core/search/**/*Test.java</include>
-            <include>io/tempo/core/search/**/*Properties.java</include>
-            <include>io/tempo/core/server/**/*Test.java</include>
-            <include>io/tempo/core/server/**/*Properties.java</include>
-            <include>io/tempo/core/storage/s3/**/*Test.java</include>
-            <include>io/tempo/core/storage/s3/**/*Properties.java</include>
-            <include>io/tempo/core/testing/**/*Test.java</include>
-            <include>io/tempo/core/testing/**/*Properties.java</include>
-          </includes>
         </configuration>
       </plugin>
     </plugins>

@@ -70,16 +70,8 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <excludes>
-            <!-- The module core-tests runs these, which take long; -Dtest=... runs them here, too. -->
-            <exclude>io/tempo/core/block/**</exclude>
-            <exclude>io/tempo/core/ingest/kafka/**</exclude>
-            <exclude>io/tempo/core/parquet/**</exclude>
-            <exclude>io/tempo/core/search/**</exclude>
-            <exclude>io/tempo/core/server/**</exclude>
-            <exclude>io/tempo/core/storage/s3/**</exclude>
-            <exclude>io/tempo/core/testing/**</exclude>
-          </excludes>
+          <!-- The module core-tests runs them, so that no other module waits for them; -Dtest=... runs one here. -->
+          <excludes><exclude>**/*</exclude></excludes>
         </configuration>
       </plugin>
       <plugin>

@@ -39,7 +39,7 @@ final class GoldenAnswers {
                     case "trace" -> Golden.normalTrace(body);
                     default -> throw new IllegalArgumentException(query.kind());
                 };
-        assertThat(query.comparable(normal)).isEqualTo(query.comparable(query.answer()));
+        assertThat(query.comparable(normal)).isEqualTo(query.expected());
     }
 
     /** The path of a query, with its parameters. */

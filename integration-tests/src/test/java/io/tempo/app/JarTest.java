@@ -120,13 +120,16 @@ class JarTest {
         List<String> names = new ArrayList<>();
         for (PoolEntry constant : ClassFile.of().parse(bytes(jar, entry)).constantPool()) {
             switch (constant) {
-                case ClassEntry type ->
-                        names.add(type.asInternalName().replaceAll("^\\[+L|;$", ""));
+                case ClassEntry type -> names.add(elementType(type.asInternalName()));
                 case StringEntry text -> names.add(text.stringValue());
                 default -> {}
             }
         }
         return names.stream();
+    }
+
+    private static String elementType(String name) {
+        return name.endsWith(";") ? name.substring(name.indexOf('L') + 1, name.length() - 1) : name;
     }
 
     /** Classes that are found by an interface. */

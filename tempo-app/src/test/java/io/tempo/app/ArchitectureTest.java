@@ -8,23 +8,10 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
-import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.core.importer.Location;
-import com.tngtech.archunit.junit.AnalyzeClasses;
-import com.tngtech.archunit.junit.ArchTest;
-import com.tngtech.archunit.lang.ArchRule;
+import org.junit.jupiter.api.Test;
 
 /** The arrows between packages, as {@code docs/architecture.md} draws them. */
-@AnalyzeClasses(packages = "io.tempo", importOptions = ArchitectureTest.MainClasses.class)
 class ArchitectureTest {
-
-    /** Leaves out tests, and the test kit where it comes as a jar. */
-    static final class MainClasses implements ImportOption {
-        @Override
-        public boolean includes(Location location) {
-            return !location.contains("/test-classes/") && !location.contains("-tests.jar");
-        }
-    }
 
     private static final String DISTRIBUTOR = "io.tempo.distributor..";
     private static final String LIVE_STORE = "io.tempo.livestore..";
@@ -34,83 +21,95 @@ class ArchitectureTest {
     private static final String BACKEND = "io.tempo.backend..";
 
     /** Components know core and themselves, core knows none of them, only the app knows all. */
-    @ArchTest
-    static final ArchRule componentsDoNotKnowEachOther =
-            layeredArchitecture()
-                    .consideringOnlyDependenciesInAnyPackage("io.tempo..")
-                    .withOptionalLayers(true)
-                    .layer("core")
-                    .definedBy("io.tempo.core..")
-                    .layer("distributor")
-                    .definedBy(DISTRIBUTOR)
-                    .layer("live-store")
-                    .definedBy(LIVE_STORE)
-                    .layer("querier")
-                    .definedBy(QUERIER)
-                    .layer("block-builder")
-                    .definedBy(BLOCK_BUILDER)
-                    .layer("metrics-generator")
-                    .definedBy(METRICS_GENERATOR)
-                    .layer("backend")
-                    .definedBy(BACKEND)
-                    .layer("app")
-                    .definedBy("io.tempo.app..", "io.tempo.launcher..")
-                    .whereLayer("core")
-                    .mayNotAccessAnyLayer()
-                    .whereLayer("distributor")
-                    .mayOnlyBeAccessedByLayers("app")
-                    .whereLayer("live-store")
-                    .mayOnlyBeAccessedByLayers("app")
-                    .whereLayer("querier")
-                    .mayOnlyBeAccessedByLayers("app")
-                    .whereLayer("block-builder")
-                    .mayOnlyBeAccessedByLayers("app")
-                    .whereLayer("metrics-generator")
-                    .mayOnlyBeAccessedByLayers("app")
-                    .whereLayer("backend")
-                    .mayOnlyBeAccessedByLayers("app")
-                    .whereLayer("app")
-                    .mayNotBeAccessedByAnyLayer();
+    @Test
+    void componentsDoNotKnowEachOther() {
+        layeredArchitecture()
+                .consideringOnlyDependenciesInAnyPackage("io.tempo..")
+                .withOptionalLayers(true)
+                .layer("core")
+                .definedBy("io.tempo.core..")
+                .layer("distributor")
+                .definedBy(DISTRIBUTOR)
+                .layer("live-store")
+                .definedBy(LIVE_STORE)
+                .layer("querier")
+                .definedBy(QUERIER)
+                .layer("block-builder")
+                .definedBy(BLOCK_BUILDER)
+                .layer("metrics-generator")
+                .definedBy(METRICS_GENERATOR)
+                .layer("backend")
+                .definedBy(BACKEND)
+                .layer("app")
+                .definedBy("io.tempo.app..", "io.tempo.launcher..")
+                .whereLayer("core")
+                .mayNotAccessAnyLayer()
+                .whereLayer("distributor")
+                .mayOnlyBeAccessedByLayers("app")
+                .whereLayer("live-store")
+                .mayOnlyBeAccessedByLayers("app")
+                .whereLayer("querier")
+                .mayOnlyBeAccessedByLayers("app")
+                .whereLayer("block-builder")
+                .mayOnlyBeAccessedByLayers("app")
+                .whereLayer("metrics-generator")
+                .mayOnlyBeAccessedByLayers("app")
+                .whereLayer("backend")
+                .mayOnlyBeAccessedByLayers("app")
+                .whereLayer("app")
+                .mayNotBeAccessedByAnyLayer()
+                .check(MainClasses.ALL);
+    }
 
-    @ArchTest
-    static final ArchRule corePackagesHaveNoCycles =
-            slices().matching("io.tempo.core.(**)").should().beFreeOfCycles();
+    @Test
+    void corePackagesHaveNoCycles() {
+        slices().matching("io.tempo.core.(**)").should().beFreeOfCycles()
+                .check(MainClasses.ALL);
+    }
 
     /** The nouns need nothing else. */
-    @ArchTest
-    static final ArchRule modelIsAtTheBottom =
-            classes()
-                    .that()
-                    .resideInAPackage("io.tempo.core.model")
-                    .should()
-                    .onlyDependOnClassesThat(resideInAnyPackage("io.tempo.core.model", "java.."));
+    @Test
+    void modelIsAtTheBottom() {
+        classes()
+                .that()
+                .resideInAPackage("io.tempo.core.model")
+                .should()
+                .onlyDependOnClassesThat(resideInAnyPackage("io.tempo.core.model", "java.."))
+                .check(MainClasses.ALL);
+    }
 
     /** The file layer knows nothing of spans and traces. */
-    @ArchTest
-    static final ArchRule parquetIsAFileLayer =
-            noClasses()
-                    .that()
-                    .resideInAPackage("io.tempo.core.parquet..")
-                    .should()
-                    .dependOnClassesThat(
-                            resideInAPackage("io.tempo..")
-                                    .and(
-                                            not(
-                                                    resideInAnyPackage(
-                                                            "io.tempo.core.parquet..",
-                                                            "io.tempo.core.columns",
-                                                            "io.tempo.core.model"))));
+    @Test
+    void parquetIsAFileLayer() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.tempo.core.parquet..")
+                .should()
+                .dependOnClassesThat(
+                        resideInAPackage("io.tempo..")
+                                .and(
+                                        not(
+                                                resideInAnyPackage(
+                                                        "io.tempo.core.parquet..",
+                                                        "io.tempo.core.columns",
+                                                        "io.tempo.core.model"))))
+                .check(MainClasses.ALL);
+    }
 
     /** The launcher runs on Java 17 and without the jar's other classes. */
-    @ArchTest
-    static final ArchRule launcherStandsAlone =
-            classes()
-                    .that()
-                    .resideInAPackage("io.tempo.launcher..")
-                    .should()
-                    .onlyDependOnClassesThat(resideInAnyPackage("io.tempo.launcher..", "java.."));
+    @Test
+    void launcherStandsAlone() {
+        classes()
+                .that()
+                .resideInAPackage("io.tempo.launcher..")
+                .should()
+                .onlyDependOnClassesThat(resideInAnyPackage("io.tempo.launcher..", "java.."))
+                .check(MainClasses.ALL);
+    }
 
-    @ArchTest
-    static final ArchRule noHadoop =
-            noClasses().should().dependOnClassesThat().resideInAPackage("org.apache.hadoop..");
+    @Test
+    void noHadoop() {
+        noClasses().should().dependOnClassesThat().resideInAPackage("org.apache.hadoop..")
+                .check(MainClasses.ALL);
+    }
 }

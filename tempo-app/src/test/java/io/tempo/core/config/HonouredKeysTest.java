@@ -3,9 +3,8 @@ package io.tempo.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.Location;
+
+import io.tempo.app.MainClasses;
 
 import org.junit.jupiter.api.Test;
 
@@ -36,17 +35,8 @@ class HonouredKeysTest {
         assertThat(askedForButNotMarked).as("asked for, but not marked + in schema.conf").isEmpty();
     }
 
-    /** Not tests, be they a folder of this module or another module's jar of them. */
-    private static boolean isMain(Location location) {
-        return !location.contains("/test-classes/") && !location.contains("-tests.jar");
-    }
-
     private void collectCalls() {
-        JavaClasses classes =
-                new ClassFileImporter()
-                        .withImportOption(HonouredKeysTest::isMain)
-                        .importPackages("io.tempo");
-        for (JavaClass caller : classes) {
+        for (JavaClass caller : MainClasses.ALL) {
             caller.getMethodCallsFromSelf().stream()
                     // Only copies what a tenant does not say from the defaults.
                     .filter(call -> !call.getOrigin().getName().equals("fallBack"))

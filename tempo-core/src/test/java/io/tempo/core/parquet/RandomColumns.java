@@ -110,10 +110,13 @@ final class RandomColumns {
     /** How entries begin, by repetition and definition level. */
     private static final String[][] LEVELS = new String[8][8];
 
+    private static final String[][] NULLS = new String[8][8];
+
     static {
         for (int r = 0; r < LEVELS.length; r++) {
             for (int d = 0; d < LEVELS.length; d++) {
                 LEVELS[r][d] = r + " " + d + " ";
+                NULLS[r][d] = LEVELS[r][d] + "null";
             }
         }
     }
@@ -364,19 +367,25 @@ final class RandomColumns {
     /** A leaf's entries as text, one each: equal if and only if the data means the same. */
     static List<String> entries(Leaf leaf, LeafData data) {
         List<String> entries = new ArrayList<>(data.entries());
+        // Most entries repeat: each line is made once.
+        int strings = data.strings() == null ? 0 : data.strings().size();
+        String[][] withString = new String[leaf.maxRepetition() + 1][strings];
         int value = 0;
         for (int i = 0; i < data.entries(); i++) {
             int r = data.repetition() == null ? 0 : data.repetition()[i];
             int d = data.definition() == null ? 0 : data.definition()[i];
-            String text = "null";
-            if (d == leaf.maxDefinition()) {
-                text =
-                        data.strings() == null
-                                ? Long.toString(data.numbers()[value])
-                                : new String(data.strings().get(data.ids()[value]), ISO_8859_1);
-                value++;
+            if (d != leaf.maxDefinition()) {
+                entries.add(NULLS[r][d]);
+            } else if (data.strings() == null) {
+                entries.add(LEVELS[r][d] + data.numbers()[value++]);
+            } else {
+                int id = data.ids()[value++];
+                if (withString[r][id] == null) {
+                    withString[r][id] =
+                            LEVELS[r][d].concat(new String(data.strings().get(id), ISO_8859_1));
+                }
+                entries.add(withString[r][id]);
             }
-            entries.add(LEVELS[r][d].concat(text));
         }
         if (value != data.valueCount()) {
             entries.add(data.valueCount() + " values, found " + value);

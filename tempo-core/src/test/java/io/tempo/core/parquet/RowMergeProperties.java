@@ -2,6 +2,7 @@ package io.tempo.core.parquet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -52,12 +53,11 @@ class RowMergeProperties {
             for (List<LeafData> source : content) {
                 origins.add(rows(leaf, source.get(leaf.ordinal())));
             }
-            for (int row = 0; row < rows.size(); row++) {
-                int[] origin = expected.get(row);
-                assertThat(rows.get(row))
-                        .as("%s, row %d", leaf.path(), row)
-                        .isEqualTo(origins.get(origin[0]).get(firstRow[origin[0]] + origin[1]));
+            List<List<String>> wanted = new ArrayList<>();
+            for (int[] origin : expected) {
+                wanted.add(origins.get(origin[0]).get(firstRow[origin[0]] + origin[1]));
             }
+            assertIterableEquals(wanted, rows, leaf.path());
         }
     }
 

@@ -5,21 +5,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.util.JsonFormat;
 
-import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.tempopb.SearchResponse;
 import io.tempo.core.tempopb.SearchTagValuesV2Response;
 import io.tempo.core.tempopb.SearchTagsV2Response;
 import io.tempo.core.tempopb.SearchTagsV2Scope;
 import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.GoldenBlocks;
-import io.tempo.core.testing.Traces;
+import io.tempo.core.testing.GoldenSpans;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
@@ -30,10 +29,11 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -46,6 +46,9 @@ class GoldenSearchTest {
             SearchRequest.ofSeconds(
                     Golden.WINDOW_START_SECONDS, Golden.WINDOW_END_SECONDS, 1000, () -> false);
 
+    /** By query. Comparing messages is much cheaper than bringing them into the normal form. */
+    private static final Map<String, Message> RIGHT_ANSWERS = new HashMap<>();
+
     @TestFactory
     Stream<DynamicTest> vParquet4() throws IOException {
         return tests(GoldenBlocks.tables("vParquet4"));
@@ -57,13 +60,8 @@ class GoldenSearchTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> freshData() throws Exception {
-        List<byte[]> requests = new ArrayList<>();
-        for (byte[] json : Golden.requests()) {
-            requests.add(OtlpJson.toProtobuf(json));
-        }
-        SpanColumns spans = Traces.columns(requests.toArray(byte[][]::new));
-        return tests(List.of(new SpanTable(spans)));
+    Stream<DynamicTest> freshData() {
+        return tests(List.of(new SpanTable(GoldenSpans.columns())));
     }
 
     private static Stream<DynamicTest> tests(List<TraceTable> tables) {
@@ -77,17 +75,27 @@ class GoldenSearchTest {
                     .isInstanceOf(TraceQlException.class);
             return;
         }
+        Message answer =
+                switch (query.kind()) {
+                    case "search" -> search(query, tables);
+                    case "tags" -> tags(query, tables);
+                    default -> values(query, tables);
+                };
+        if (answer.equals(RIGHT_ANSWERS.get(query.toString()))) {
+            return;
+        }
         JsonNode actual =
                 switch (query.kind()) {
-                    case "search" -> Golden.normalSearch(json(search(query, tables)));
-                    case "tags" -> Golden.normalTags(json(tags(query, tables)));
-                    default -> Golden.normalValues(json(values(query, tables)));
+                    case "search" -> Golden.normalSearch(json(answer));
+                    case "tags" -> Golden.normalTags(json(answer));
+                    default -> Golden.normalValues(json(answer));
                 };
-        assertThat(query.comparable(actual)).isEqualTo(query.comparable(query.answer()));
+        assertThat(query.comparable(actual)).isEqualTo(query.expected());
+        RIGHT_ANSWERS.put(query.toString(), answer);
     }
 
     private static JsonNode json(MessageOrBuilder message) throws InvalidProtocolBufferException {
-        return Golden.parse(JsonFormat.printer().print(message));
+        return Golden.parse(JsonFormat.printer().omittingInsignificantWhitespace().print(message));
     }
 
     private static SearchResponse search(Golden.Query query, List<TraceTable> tables) {

@@ -22,6 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 
@@ -80,6 +81,11 @@ public final class Golden {
             return canonical(normal);
         }
 
+        /** The {@link #comparable} text of the reference's answer. */
+        public String expected() {
+            return EXPECTED.computeIfAbsent(toString(), _ -> comparable(answer));
+        }
+
         private static JsonNode withIntegerGroups(ObjectNode traces) {
             for (JsonNode trace : traces) {
                 Iterator<JsonNode> sets = trace.get("sets").elements();
@@ -95,6 +101,8 @@ public final class Golden {
             return traces;
         }
     }
+
+    private static final Map<String, String> EXPECTED = new ConcurrentHashMap<>();
 
     private static final String BY_STATUS_CODE = "by(span.http.status_code)";
 
@@ -118,8 +126,22 @@ public final class Golden {
         }
     }
 
-    /** The queries of some kinds, in the order of the file. */
+    /** Read once, for the first test that asks. */
+    private static final class Queries {
+        static final List<Query> ALL = readQueries();
+    }
+
+    /** Read once, for the first test that asks. */
+    private static final class Requests {
+        static final List<byte[]> ALL = readRequests();
+    }
+
+    /** The queries of some kinds, in the order of the file. Their answers must not be changed. */
     public static List<Query> queries(String... kinds) {
+        return Queries.ALL.stream().filter(query -> List.of(kinds).contains(query.kind())).toList();
+    }
+
+    private static List<Query> readQueries() {
         JsonNode answers;
         try (InputStream in = new GZIPInputStream(open("answers.json.gz"))) {
             answers = JSON.readTree(in);
@@ -131,14 +153,12 @@ public final class Golden {
             int space = line.indexOf(' ');
             String kind = line.substring(0, space);
             JsonNode kept = answers.get(line);
-            if (List.of(kinds).contains(kind)) {
-                queries.add(
-                        new Query(
-                                kind,
-                                line.substring(space + 1),
-                                kept.get("code").asInt(),
-                                usable(line, kept.get("answer"))));
-            }
+            queries.add(
+                    new Query(
+                            kind,
+                            line.substring(space + 1),
+                            kept.get("code").asInt(),
+                            usable(line, kept.get("answer"))));
         }
         return queries;
     }
@@ -173,6 +193,10 @@ public final class Golden {
 
     /** The OTLP export requests of the data set, in JSON. */
     public static List<byte[]> requests() {
+        return Requests.ALL.stream().map(byte[]::clone).toList();
+    }
+
+    private static List<byte[]> readRequests() {
         try (InputStream in = new GZIPInputStream(open("otlp-requests.json.gz"))) {
             List<byte[]> requests = new ArrayList<>();
             for (JsonNode request : JSON.readTree(in)) {

@@ -164,6 +164,8 @@ public final class KafkaBroker implements KafkaServer {
             List<String> command = new ArrayList<>();
             command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
             command.addAll(List.of("-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+            command.add("-XX:+UnlockDiagnosticVMOptions");
+            command.add("-XX:-BytecodeVerificationRemote");
             command.add("-Djava.util.logging.config.file=" + directory.resolve(LOGGING));
             command.addAll(classes.options());
             command.addAll(

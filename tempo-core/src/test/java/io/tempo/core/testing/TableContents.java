@@ -11,11 +11,11 @@ import io.tempo.core.model.ValueType;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * Everything that a {@link TraceTable} shows, as plain values per trace: two tables of the same
@@ -24,6 +24,10 @@ import java.util.TreeSet;
 public final class TableContents {
 
     private final TraceTable table;
+
+    /** A table keeps only some of the columns that it has made. */
+    private final Map<AttributeScope, Map<String, AttributeColumn>> columns =
+            new EnumMap<>(AttributeScope.class);
 
     private TableContents(TraceTable table) {
         this.table = table;
@@ -129,14 +133,19 @@ public final class TableContents {
 
     private Map<String, Object> attributes(AttributeScope scope, int owner) {
         Map<String, Object> values = new TreeMap<>();
-        for (String key : new TreeSet<>(table.attributeKeys(scope))) {
-            AttributeColumn column = table.attribute(scope, key);
-            Object value = column == null ? null : value(column, owner);
+        for (var column : columns.computeIfAbsent(scope, this::readColumns).entrySet()) {
+            Object value = column.getValue() == null ? null : value(column.getValue(), owner);
             if (value != null) {
-                values.put(key, value);
+                values.put(column.getKey(), value);
             }
         }
         return values;
+    }
+
+    private Map<String, AttributeColumn> readColumns(AttributeScope scope) {
+        Map<String, AttributeColumn> byKey = new TreeMap<>();
+        table.attributeKeys(scope).forEach(key -> byKey.put(key, table.attribute(scope, key)));
+        return byKey;
     }
 
     private String text(StringField field, int owner) {

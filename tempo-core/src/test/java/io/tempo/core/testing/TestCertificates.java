@@ -73,7 +73,14 @@ public final class TestCertificates {
 
     private static void keytool(Path output, String... arguments) {
         try (ChildJvm keytool =
-                ChildJvm.of("sun.security.tools.keytool.Main", arguments).start(output)) {
+                ChildJvm.of("sun.security.tools.keytool.Main", arguments)
+                        // Thousands of rounds of hashing would protect a key that is no secret.
+                        .options(
+                                "-Dkeystore.pkcs12.keyPbeIterationCount=1",
+                                "-Dkeystore.pkcs12.certPbeIterationCount=1",
+                                "-Dkeystore.pkcs12.macIterationCount=1")
+                        .classPath(output.getParent().toString())
+                        .start(output)) {
             if (keytool.awaitEnd() != 0) {
                 throw new AssertionError(keytool);
             }
