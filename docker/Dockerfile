@@ -5,7 +5,7 @@
 FROM maven:3-eclipse-temurin-25 AS build
 WORKDIR /src
 COPY . .
-RUN --mount=type=cache,target=/root/.m2 mvn -B -q -DskipTests -pl tempo-app,test-servers/kafka,test-servers/s3proxy -am package
+RUN --mount=type=cache,target=/root/.m2 mvn -B -q -DskipTests -P-train -pl tempo-app,test-servers/kafka,test-servers/s3proxy -am package
 
 FROM eclipse-temurin:25.0.5.1_2-jre-noble AS runtime
 RUN groupadd --gid 10001 tempo \

@@ -229,4 +229,37 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- A build that only makes the jar also makes its start-up cache, target/tempo.aot; -P-train leaves that out. -->
+    <profile>
+      <id>train</id>
+      <activation><property><name>skipTests</name></property></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>train</id>
+                <phase>package</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <arguments>
+                    <argument>-jar</argument>
+                    <argument>${project.build.directory}/tempo.jar</argument>
+                    <argument>train</argument>
+                  </arguments>
+                  <!-- The jar works without it, also where the build may not listen on a port. -->
+                  <successCodes><successCode>0</successCode><successCode>1</successCode></successCodes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

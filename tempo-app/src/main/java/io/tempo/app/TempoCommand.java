@@ -73,7 +73,7 @@ final class TempoCommand implements Callable<Integer> {
                         "Usage: tempo [flags] | tempo query search|trace|tags|values|metrics"
                                 + " [options] | tempo blocks list|inspect|verify|convert [options]"
                                 + " | tempo export QUERY [options] | tempo redact [options]"
-                                + " | tempo loadgen [options]\n");
+                                + " | tempo loadgen [options] | tempo train\n");
                 System.out.print(ConfigLoader.usage());
                 yield 0;
             }

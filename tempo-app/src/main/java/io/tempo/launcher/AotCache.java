@@ -44,9 +44,13 @@ record AotCache(Path file, Path java) {
         if (options.stream().anyMatch(o -> o.matches(".*Use\\w+GC") && !o.matches(COLLECTOR))) {
             return Optional.empty();
         }
-        int stamp = 31 * options.hashCode() + release(java);
-        return CacheFolder.file(jar, use, stamp, ".aot", environment)
+        return CacheFolder.file(jar, use, stamp(java, options), ".aot", environment)
                 .map(file -> new AotCache(file, java));
+    }
+
+    /** What a cache depends on besides the jar. */
+    static int stamp(Path java, List<String> options) {
+        return 31 * options.hashCode() + release(java);
     }
 
     /** Differs from one build of Java to the next, which needs another cache. */

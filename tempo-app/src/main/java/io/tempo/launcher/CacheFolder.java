@@ -47,7 +47,8 @@ final class CacheFolder {
         }
     }
 
-    private static String version(Path jar, int stamp) throws IOException {
+    /** Differs for another jar or stamp. */
+    static String version(Path jar, int stamp) throws IOException {
         long modified = Files.getLastModifiedTime(jar).toMillis();
         return Long.toHexString((modified * 31 + Files.size(jar)) * 31 + stamp);
     }

@@ -18,7 +18,7 @@ import java.util.Optional;
 public final class Launcher {
 
     static final int REQUIRED_JAVA = 25;
-    private static final String MAIN = "io.tempo.app.Main";
+    static final String MAIN = "io.tempo.app.Main";
 
     private Launcher() {}
 
@@ -30,8 +30,10 @@ public final class Launcher {
         boolean sufficient = Runtime.version().feature() >= REQUIRED_JAVA;
         boolean ascii = AsciiLocale.isHere();
         boolean chosen = JvmOptions.areChosen(System.getenv());
+        boolean trains = args.length > 0 && args[0].equals(Training.COMMAND);
         if (sufficient
                 && chosen
+                && !trains
                 && !(ascii
                         && AsciiLocale.matters(
                                 args, System.getProperty("user.dir"), System.getenv()))) {
@@ -55,6 +57,10 @@ public final class Launcher {
         }
         Path jar =
                 Path.of(Launcher.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+        if (trains) {
+            List<String> rest = List.of(args).subList(1, args.length);
+            System.exit(Training.run(jar, java.get(), rest, System.getenv()));
+        }
         List<String> given = JvmOptions.given();
         List<String> options =
                 sufficient && chosen
@@ -71,11 +77,8 @@ public final class Launcher {
                                 List.of(args),
                                 System.getenv());
         String classPath = sufficient ? System.getProperty("java.class.path") : jar.toString();
-        List<String> command = new ArrayList<>();
-        command.add(java.get().toString());
-        command.addAll(cache.options());
+        List<String> command = java(java.get(), cache.options());
         command.addAll(options);
-        command.add("-Dtempo.launcher.pid=" + ProcessHandle.current().pid());
         command.add("-D" + AsciiLocale.ENCODED + "=" + ascii);
         command.add("-cp");
         command.add(classPath);
@@ -87,6 +90,15 @@ public final class Launcher {
                         ascii ? AsciiLocale.UTF_8 : Map.of(),
                         code -> cache.finish(code, options, classPath));
         System.exit(child.await());
+    }
+
+    /** The beginning of the command line of a JVM that ends when this process is gone. */
+    static List<String> java(Path java, List<String> options) {
+        List<String> command = new ArrayList<>();
+        command.add(java.toString());
+        command.addAll(options);
+        command.add("-Dtempo.launcher.pid=" + ProcessHandle.current().pid());
+        return command;
     }
 
     private static void run(String[] args) throws Exception {

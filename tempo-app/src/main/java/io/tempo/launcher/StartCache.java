@@ -2,7 +2,6 @@ package io.tempo.launcher;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,7 +12,7 @@ import java.util.regex.Pattern;
  * What the JVM keeps from one start to the next: of a server an {@link AotCache}, of a command,
  * which is over too soon for that, a {@link ClassArchive}.
  *
- * @param aot the server's
+ * @param aot the server's, unless it has a {@link TrainedCache}
  * @param options of the JVM; none where nothing can be kept
  */
 record StartCache(Optional<AotCache> aot, List<String> options) {
@@ -46,9 +45,12 @@ record StartCache(Optional<AotCache> aot, List<String> options) {
                     .map(archive -> new StartCache(Optional.empty(), archive.options()))
                     .orElse(NONE);
         }
-        List<String> everything = new ArrayList<>(chosen);
-        everything.addAll(all);
-        return AotCache.of(jar, server(arguments), java, everything, environment)
+        TrainedCache trained = TrainedCache.of(jar, java, chosen, all);
+        String use = server(arguments);
+        if (use.equals(ALL) && trained.isUsable()) {
+            return new StartCache(Optional.empty(), trained.cache().options());
+        }
+        return AotCache.of(jar, use, java, trained.options(), environment)
                 .map(cache -> new StartCache(Optional.of(cache), cache.options()))
                 .orElse(NONE);
     }
