@@ -423,7 +423,10 @@ final class BlockTraceTable implements TraceTable {
         int[] ids = new int[data.valueCount()];
         for (int i = 0; i < ids.length; i++) {
             int id = data.ids()[i];
-            ids[i] = dictionary.intern(strings.bytes(), strings.offset(id), strings.length(id));
+            // Most are empty, which is id 0 of every dictionary.
+            if (strings.length(id) > 0) {
+                ids[i] = dictionary.intern(strings.bytes(), strings.offset(id), strings.length(id));
+            }
         }
         return new StringColumn(ids, dictionary.strings());
     }

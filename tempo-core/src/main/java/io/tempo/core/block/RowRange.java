@@ -157,8 +157,13 @@ final class RowRange {
     /**
      * The values of a leaf that has exactly one for each of its owners. Its levels may be left out:
      * every owner has an entry, so where there are no more entries than owners, each has a value.
+     * Where all values are the same, nothing is read.
      */
     LeafData readRequired(int leaf, int owners) throws IOException {
+        int values = file.values(rowGroup, leaf);
+        if (file.isConstant(rowGroup, leaf) && (whole ? owners == values : owners <= values)) {
+            return file.constant(rowGroup, leaf, owners);
+        }
         LeafData data = hasOneEntryEach(leaf, owners) ? readValues(leaf, null) : read(leaf);
         if (data.valueCount() != owners) {
             throw damaged(leaf, "has " + data.valueCount() + " values for " + owners + " owners");

@@ -73,7 +73,37 @@ final class SpanAssembler {
         for (int leaf : schema.spanStartRounded) {
             exclude(needed, leaf);
         }
+        for (int leaf : requiredLeaves()) {
+            if (leaf >= 0 && rows.file.isConstant(rows.rowGroup, leaf)) {
+                needed.clear(leaf);
+            }
+        }
         return rows.withValues(needed.stream().toArray());
+    }
+
+    /** Those that often have one value throughout, and whose levels are not needed. */
+    private int[] requiredLeaves() {
+        return new int[] {
+            schema.resourceDroppedAttributes,
+            schema.resourceAttributes.isArray(),
+            schema.scopeName,
+            schema.scopeVersion,
+            schema.scopeDroppedAttributes,
+            schema.scopeAttributes.isArray(),
+            schema.spanTraceState,
+            schema.spanStatusCode,
+            schema.spanStatusMessage,
+            schema.spanDroppedAttributes,
+            schema.spanDroppedEvents,
+            schema.spanDroppedLinks,
+            schema.spanAttributes.isArray(),
+            schema.eventName,
+            schema.eventDroppedAttributes,
+            schema.eventAttributes.isArray(),
+            schema.linkTraceState,
+            schema.linkDroppedAttributes,
+            schema.linkAttributes.isArray()
+        };
     }
 
     private static void exclude(BitSet leaves, int leaf) {

@@ -403,7 +403,7 @@ final class ChunkDecoder {
     }
 
     /** Levels of a page of version 1: behind their length, at the start of the body. */
-    private static ByteSource prefixed(ByteSource in, int max) throws MalformedException {
+    static ByteSource prefixed(ByteSource in, int max) throws MalformedException {
         if (max == 0) {
             return null;
         }

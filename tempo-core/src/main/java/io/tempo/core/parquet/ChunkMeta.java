@@ -20,6 +20,7 @@ import org.apache.parquet.format.CompressionCodec;
  * @param offsetIndex where its offset index begins; -1 if there is none
  * @param offsetIndexLength bytes of the offset index
  * @param bloom where its bloom filter begins; -1 if there is none
+ * @param constant as {@link ConstantChunks#value} gives it; mostly null
  */
 record ChunkMeta(
         int rowGroup,
@@ -36,7 +37,8 @@ record ChunkMeta(
         int columnIndexLength,
         long offsetIndex,
         int offsetIndexLength,
-        long bloom) {
+        long bloom,
+        byte[] constant) {
 
     /** Chunks are looked up for every page that is read; a footer has one object for each. */
     @Override

@@ -34,6 +34,9 @@ final class ChunkWriter implements AutoCloseable {
     /** Of a chunk without values, which look-ups skip: levels pack better in large pages. */
     private static final int EMPTY_PAGE_ENTRIES = 1 << 17;
 
+    /** Of a chunk with one value throughout, which most look-ups take from the footer. */
+    private static final int CONSTANT_PAGE_ENTRIES = 1 << 15;
+
     /** From how many bytes of strings on pages are cut by their bytes as well. */
     private static final int LARGE_STRINGS = 1 << 22;
 
@@ -223,6 +226,9 @@ final class ChunkWriter implements AutoCloseable {
         if (data.valueCount() == 0) {
             return pages.levels().cuts(data.repetition(), data.entries(), EMPTY_PAGE_ENTRIES);
         }
+        if (options.bounds() && ConstantChunks.isConstant(data)) {
+            return pages.levels().cuts(data.repetition(), data.entries(), CONSTANT_PAGE_ENTRIES);
+        }
         double present = (double) data.valueCount() / data.entries();
         int strings = 0;
         double valueBytes =
@@ -237,7 +243,7 @@ final class ChunkWriter implements AutoCloseable {
                                 case BYTE_ARRAY -> {
                                     long bytes = data.stringBytes(0, data.valueCount());
                                     strings = (int) Math.min(bytes, Integer.MAX_VALUE);
-                                    yield (double) bytes / data.valueCount() + 1;
+                                    yield Math.max(1, (double) bytes / data.valueCount());
                                 }
                             };
                 };

@@ -23,7 +23,7 @@ import java.util.function.UnaryOperator;
  */
 record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) {
 
-    private static final int BYTES_PER_CHUNK = 112;
+    private static final int BYTES_PER_CHUNK = 120;
 
     /** Length of the footer and magic, behind the footer. */
     static final int TRAILER = 8;
@@ -220,7 +220,8 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
                 column.getColumn_index_length(),
                 hasOffsetIndex ? column.getOffset_index_offset() : -1,
                 column.getOffset_index_length(),
-                bloom(place, metadata, footerStart));
+                bloom(place, metadata, footerStart),
+                ConstantChunks.value(leaf, metadata.getStatistics()));
     }
 
     private static long bloom(String place, ColumnMetaData metadata, long footerStart)

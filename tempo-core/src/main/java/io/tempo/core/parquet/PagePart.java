@@ -50,7 +50,7 @@ final class PagePart {
         try {
             return decode(
                     chunk.leaf(),
-                    ChunkDecoder.body(chunk, page),
+                    seen.frames().body(chunk, page),
                     dictionary,
                     page,
                     rows,

@@ -142,6 +142,17 @@ public final class ParquetFile {
         return chunk.entries() - Math.max(0, chunk.nulls());
     }
 
+    /** Whether the footer says that all values of a chunk are the same. Reads nothing. */
+    public boolean isConstant(int rowGroup, int leaf) {
+        return chunk(rowGroup, leaf).constant() != null;
+    }
+
+    /** So many values of a chunk that {@link #isConstant}, without levels. Reads nothing. */
+    public LeafData constant(int rowGroup, int leaf, int count) {
+        ChunkMeta chunk = chunk(rowGroup, leaf);
+        return ConstantChunks.repeated(chunk.leaf(), chunk.constant(), count);
+    }
+
     /** Heap bytes that a decoded chunk takes, about; reads nothing. */
     public long decodedBytes(int rowGroup, int leaf) {
         ChunkMeta chunk = chunk(rowGroup, leaf);

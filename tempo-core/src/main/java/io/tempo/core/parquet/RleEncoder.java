@@ -15,7 +15,7 @@ final class RleEncoder {
      * cost more after compression, whose codes and matches their headers disturb.
      */
     private static int worthwhileRun(int width) {
-        return Math.max(8, 192 / width & ~7);
+        return Math.max(8, 512 / width & ~7);
     }
 
     /**

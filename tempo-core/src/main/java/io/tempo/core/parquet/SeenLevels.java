@@ -16,6 +16,7 @@ public final class SeenLevels {
 
     private final List<Rows> repetition = new ArrayList<>();
     private final List<Values> definition = new ArrayList<>();
+    private final RepetitionFrames frames = new RepetitionFrames();
 
     /** Encoded levels. */
     private record Encoded(int max, byte[] bytes) {
@@ -62,6 +63,10 @@ public final class SeenLevels {
         private boolean isFor(ByteSource in, int max, int fromEntry, int toEntry) {
             return from == fromEntry && to == toEntry && of.isSame(in, max);
         }
+    }
+
+    RepetitionFrames frames() {
+        return frames;
     }
 
     /**

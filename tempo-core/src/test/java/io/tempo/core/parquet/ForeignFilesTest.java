@@ -167,7 +167,8 @@ class ForeignFilesTest {
                         0,
                         -1,
                         0,
-                        -1);
+                        -1,
+                        null);
         ByteStrings plain = ByteStrings.of("c", "a", "d");
         int[] ids = {0, 1, 2};
         ByteSink dictionaryIds = new ByteSink(8);

@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.metrics;
 
+import io.tempo.core.model.Divisor;
 import io.tempo.core.model.TraceId;
 
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ final class ExemplarSet {
 
     private final TimeAxis axis;
     private final int budget;
-    private final long slotNanos;
+    private final Divisor slotNanos;
 
     /** Two by slot, the one with the smaller priority first. */
     private final Candidate[] kept;
@@ -47,7 +48,7 @@ final class ExemplarSet {
         this.budget = budget;
         long nanos = axis.endNanos() - axis.startNanos();
         int slots = (int) Math.min(Math.max(1, budget / PER_SLOT), nanos);
-        this.slotNanos = (nanos - 1) / slots + 1;
+        this.slotNanos = new Divisor((nanos - 1) / slots + 1);
         this.kept = new Candidate[budget == 0 ? 0 : slots * PER_SLOT];
     }
 
@@ -57,7 +58,7 @@ final class ExemplarSet {
     }
 
     private int slot(long startNanos) {
-        return (int) ((startNanos - axis.startNanos() - 1) / slotNanos) * PER_SLOT;
+        return (int) slotNanos.divide(startNanos - axis.startNanos() - 1) * PER_SLOT;
     }
 
     /** Whether a span of that trace and start would be kept. */
