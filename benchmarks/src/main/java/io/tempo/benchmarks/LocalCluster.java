@@ -25,11 +25,16 @@ final class LocalCluster implements AutoCloseable {
     private static final List<String> TARGETS =
             List.of("distributor", "live-store", "block-builder", "query-frontend", "querier");
 
-    /** Those of the launcher, which a newer Java than the oldest it supports does without. */
+    /** As {@code docker/entrypoint.sh} gives them to a component, without its start-up cache. */
     private static final List<String> JVM_OPTIONS =
             List.of(
                     "-Xmx640m",
                     "-XX:+UseParallelGC",
+                    "-XX:Tier4InvocationThreshold=15000",
+                    "-XX:Tier4MinInvocationThreshold=2000",
+                    "-XX:Tier4CompileThreshold=40000",
+                    "-XX:Tier4BackEdgeThreshold=120000",
+                    "-XX:InlineSmallCode=1000",
                     "--enable-native-access=ALL-UNNAMED",
                     "--sun-misc-unsafe-memory-access=allow");
 
