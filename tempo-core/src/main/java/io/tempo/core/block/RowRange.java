@@ -5,6 +5,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnBounds;
 import io.tempo.core.parquet.ColumnCache.Kind;
 import io.tempo.core.parquet.LeafData;
+import io.tempo.core.parquet.ParquetException;
 import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.SeenLevels;
 
@@ -346,7 +347,9 @@ final class RowRange {
     }
 
     private IOException failed(int leaf, IOException cause) {
-        return new IOException(describe(leaf) + ": " + cause.getMessage(), cause);
+        // The file says itself where it is damaged.
+        String place = cause instanceof ParquetException ? name : describe(leaf);
+        return new IOException(place + ": " + cause.getMessage(), cause);
     }
 
     private String describe(int leaf) {
