@@ -11,8 +11,8 @@ import java.util.List;
 
 /**
  * Decompresses repetition levels once for all pages that begin with the same frame of zstd. {@link
- * PageWriter} gives these levels a frame of their own, and most columns of a trace share them. Pages
- * of other writers, which have one frame, are decompressed as a whole. Not thread-safe.
+ * PageWriter} gives these levels a frame of their own, and most columns of a trace share them.
+ * Pages of other writers, which have one frame, are decompressed as a whole. Not thread-safe.
  */
 final class RepetitionFrames {
 

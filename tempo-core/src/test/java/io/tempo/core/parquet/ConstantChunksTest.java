@@ -58,7 +58,8 @@ class ConstantChunksTest {
     void doublesAreReadSinceBoundsLeaveOutNan() throws IOException {
         long[] bits = {Double.doubleToLongBits(1), Double.doubleToLongBits(Double.NaN)};
         SchemaNode leaf =
-                RandomColumns.number("n", Repetition.REQUIRED, PhysicalType.DOUBLE, Annotation.NONE);
+                RandomColumns.number(
+                        "n", Repetition.REQUIRED, PhysicalType.DOUBLE, Annotation.NONE);
         LeafData data = new LeafData(2, null, null, 2, null, null, bits);
         assertThat(write(leaf, Encoding.PLAIN, data).isConstant(0, 0)).isFalse();
     }
