@@ -50,7 +50,7 @@ record AotCache(Path file, Path java) {
 
     /** What a cache depends on besides the jar. */
     static int stamp(Path java, List<String> options) {
-        return 31 * options.hashCode() + release(java);
+        return 31 * JvmOptions.withoutProperties(options).hashCode() + release(java);
     }
 
     /** Differs from one build of Java to the next, which needs another cache. */

@@ -22,6 +22,9 @@ final class JvmOptions {
     private static final String COLLECTOR = "-XX:\\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC";
     private static final String ARCHIVE = "-XX:(SharedArchiveFile|AOT).*|-Xshare:.*";
 
+    private static final String JVM_PROPERTY =
+            "-D(com\\.sun\\.management|java\\.system\\.class\\.loader|jdk\\.module).*";
+
     private static final String GENERATIONS = "-Xmn.*|-XX:.*(New|Survivor|Tenur|AdaptiveSize).*";
     private static final String COMPILER =
             "-XX:([-+]Tiered|Tier|CompileThreshold|InlineSmallCode|FreqInlineSize).*";
@@ -54,9 +57,21 @@ final class JvmOptions {
      */
     static boolean areChosen(Map<String, String> environment) {
         return ProcessHandle.current().info().arguments().isEmpty()
-                || !given().isEmpty()
-                || VARIABLES.stream()
-                        .anyMatch(name -> !environment.getOrDefault(name, "").isBlank());
+                || !withoutProperties(chosen(given(), environment)).isEmpty();
+    }
+
+    /**
+     * The options that say how a JVM runs. System properties, such as a trust store or a proxy, do
+     * not, except those with which the JVM itself listens on a port or loads other classes.
+     */
+    static List<String> withoutProperties(List<String> options) {
+        List<String> others = new ArrayList<>();
+        for (String option : options) {
+            if (!option.startsWith("-D") || option.matches(JVM_PROPERTY)) {
+                others.add(option);
+            }
+        }
+        return others;
     }
 
     /** The options before {@code -jar} on this process's command line. */

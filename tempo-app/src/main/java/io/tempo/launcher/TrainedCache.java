@@ -8,8 +8,8 @@ import java.util.List;
 
 /**
  * The cache that {@link Training} leaves beside the jar: {@code tempo.aot} for {@code tempo.jar}. A
- * second file, {@code tempo.aot.stamp}, says which jar, Java and options it is for, since a JVM that
- * cannot use a cache silently starts without one.
+ * second file, {@code tempo.aot.stamp}, says which jar, Java and options it is for, since a JVM
+ * that cannot use a cache silently starts without one.
  *
  * @param jar whose classes it has
  * @param java the program that it is for

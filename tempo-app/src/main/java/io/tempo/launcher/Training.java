@@ -26,7 +26,8 @@ final class Training {
             """
             Usage: tempo train
             Runs a server under load for some seconds, and leaves a start-up cache beside the jar.
-            With it, servers start faster from their first start on, and are warm sooner.""";
+            With it, servers start faster from their first start on, and are warm sooner.\
+            """;
 
     private static final int HTTP_SPANS = 400_000;
     private static final int GRPC_SPANS = 20_000;

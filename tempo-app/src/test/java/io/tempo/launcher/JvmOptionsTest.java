@@ -7,6 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -57,6 +58,15 @@ final class JvmOptionsTest {
     void theHeapOfASmallMachineIsHalfOfIt() {
         assertThat(JvmOptions.heapMegabytes(6L << 30)).isEqualTo(640);
         assertThat(JvmOptions.heapMegabytes(256 << 20)).isEqualTo(512);
+    }
+
+    @Test
+    void systemPropertiesDoNotSayHowAJvmRuns() {
+        List<String> ofTheJvm =
+                List.of("-Xss1m", "-Dcom.sun.management.jmxremote.port=9010", "-javaagent:a.jar");
+        List<String> all = new ArrayList<>(ofTheJvm);
+        all.addAll(List.of("-Dfile.encoding=UTF-8", "-Djavax.net.ssl.trustStore=/etc/ca.p12"));
+        assertThat(JvmOptions.withoutProperties(all)).isEqualTo(ofTheJvm);
     }
 
     /** This JVM has options: those of the test runner. */

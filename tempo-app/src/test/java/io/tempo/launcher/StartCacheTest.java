@@ -90,13 +90,15 @@ final class StartCacheTest {
 
     @Test
     void aTrainedCacheServesOneProcessOfItsJarAndOptions() throws IOException {
-        TrainedCache trained = TrainedCache.of(jar, Path.of("java"), List.of(), List.of("-Xmx640m"));
+        TrainedCache trained =
+                TrainedCache.of(jar, Path.of("java"), List.of(), List.of("-Xmx640m"));
         String used = "-XX:AOTCache=" + Files.writeString(folder.resolve("tempo.aot"), "classes");
         assertThat(cache(List.of()).options()).as("while it is made").doesNotContain(used);
         trained.seal();
         assertThat(cache(List.of()).options()).contains(used);
         assertThat(cache(List.of(), "-target=all").aot()).as("what is recorded").isEmpty();
         assertThat(cache(List.of(), "-target=querier").options()).doesNotContain(used);
+        assertThat(cache(List.of("-Dfile.encoding=UTF-8")).options()).contains(used);
         assertThat(cache(List.of("-Xss2m")).options()).doesNotContain(used);
         Files.writeString(jar, "other classes");
         assertThat(cache(List.of()).options()).contains("-XX:AOTMode=record");
