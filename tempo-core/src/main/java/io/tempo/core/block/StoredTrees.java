@@ -54,6 +54,9 @@ final class StoredTrees {
         if (schema.spanChildCount < 0) {
             return widened(NestedSets.of(table, trace -> true).childCount);
         }
+        if (!mayHaveUnnumberedSpans()) {
+            return stored(schema.spanChildCount);
+        }
         if (incomplete == null) {
             findIncomplete(stored(schema.spanNestedSetLeft));
         }
