@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Starts the application. In this process if somebody has chosen its options (more than
- * system properties), its Java is new enough, and its locale knows the letters that are needed. Otherwise as a child of the same jar:
- * with options that suit it, on a newer Java of the machine, in a locale that knows all letters,
- * with the same standard streams. Signals that end this process end the child, the child's exit
- * code becomes this process's, and a child whose parent was killed ends by itself (it is told the
- * parent's process id in {@code tempo.launcher.pid}).
+ * Starts the application. In this process if somebody has chosen its options (more than system
+ * properties), its Java is new enough, and its locale knows the letters that are needed. Otherwise
+ * as a child of the same jar: with options that suit it, on a newer Java of the machine, in a
+ * locale that knows all letters, with the same standard streams. Signals that end this process end
+ * the child, the child's exit code becomes this process's, and a child whose parent was killed ends
+ * by itself (it is told the parent's process id in {@code tempo.launcher.pid}).
  */
 public final class Launcher {
 
