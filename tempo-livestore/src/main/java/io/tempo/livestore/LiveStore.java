@@ -414,13 +414,12 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     public boolean stop(Duration most) {
         long deadline = System.nanoTime() + most.toNanos();
         running = false;
-        if (timer != null) {
-            timer.shutdown();
-        }
+        endTimer();
         // One that has not come so far has taken nothing either.
         boolean done = recovery == null || finish(deadline) && recovery.isComplete();
         abandon();
         for (LiveTenant tenant : tenants.all()) {
+            tenant.cut(CutReason.IMMEDIATE); // a head that is left is undone, too
             for (Segment segment : tenant.cutSegments()) {
                 done = false;
                 closeLog(segment);
@@ -435,6 +434,12 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         syncLogs();
         flush();
         try {
+            if (!tasks.awaitIdle(Duration.ofNanos(deadline - System.nanoTime()))) {
+                return false;
+            }
+            // Segments that were cut before the flush may have carried traces over to new heads.
+            tenants.all().forEach(tenant -> tenant.cut(CutReason.IMMEDIATE));
+            submitDue();
             return tasks.awaitIdle(Duration.ofNanos(deadline - System.nanoTime()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

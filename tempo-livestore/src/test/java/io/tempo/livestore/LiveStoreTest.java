@@ -20,6 +20,7 @@ import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.BlockStore;
 import io.tempo.core.testing.Traces;
+import io.tempo.livestore.wal.WalFile;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 class LiveStoreTest {
 
@@ -246,6 +248,41 @@ class LiveStoreTest {
             assertThat(newest.reader().findTrace(new TraceId(0x7777, 2)).spanCount).isEqualTo(10);
         }
         assertThat(walFiles()).isEmpty();
+    }
+
+    @Test
+    void whatIsCarriedOverWhileTheStoreStopsIsStored() throws Exception {
+        AtomicBoolean failing = new AtomicBoolean();
+        kit.walFiles =
+                path -> {
+                    failIf(failing);
+                    return WalFile.create(path);
+                };
+        kit.localFault = (operation, key) -> failIf(failing);
+        kit.start();
+        byte[] old = trace(1, 1, 5);
+        kit.push(old);
+        kit.clock.advance(Duration.ofSeconds(28));
+        byte[] young = trace(2, 100, 5);
+        kit.push(young);
+        // The head is cut for its age, and has yet to be completed when the store stops.
+        failing.set(true);
+        kit.pass(Duration.ofSeconds(2));
+        failing.set(false);
+
+        assertThat(kit.store.stop(LiveStoreKit.LONG)).isTrue();
+
+        assertThat(kit.counter("tempo_live_store_traces_carried_total")).isEqualTo(1);
+        assertThat(kit.list.blocks(TENANT).live())
+                .extracting(BlockMeta::totalObjects)
+                .containsExactly(1L, 1L);
+        assertThat(walFiles()).isEmpty();
+    }
+
+    private static void failIf(AtomicBoolean failing) throws IOException {
+        if (failing.get()) {
+            throw new IOException("the disk fails");
+        }
     }
 
     /** As for a query that is held up between its view and the list of blocks. */
