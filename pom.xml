@@ -61,11 +61,13 @@
     <version.duckdb>1.5.0.0</version.duckdb>
     <version.hardwood>1.0.0.Final</version.hardwood>
     <version.snappy>1.1.10.8</version.snappy>
+    <tempo.test.parallelism>4</tempo.test.parallelism>
     <!-- Without the optimizing compiler, which costs short tests more than it gives; with room for what tests allocate, classes and code; and without
          the verification of bytecode, which comes from our own compiler. -->
-    <tempo.test.parallelism>4</tempo.test.parallelism>
     <tempo.test.jvmArgs>-Xmx1g -Xmn400m -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tempo.test.jvmArgs>
     <tempo.test.classes>concurrent</tempo.test.classes>
+    <!-- The module that runs this one's tests where both are built; see tests-elsewhere below. -->
+    <tempo.test.runner>none</tempo.test.runner>
   </properties>
 
   <dependencyManagement>
@@ -102,11 +104,17 @@
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-distributor</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-distributor</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-livestore</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-livestore</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-blockbuilder</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-blockbuilder</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-metricsgen</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-metricsgen</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-backend</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-backend</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-ui</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-app</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-app</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
@@ -184,6 +192,7 @@
         <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
         <plugin><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
         <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.9.0</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.6.0</version></plugin>
         <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.5.1</version></plugin>
         <plugin>
           <groupId>org.xolstice.maven.plugins</groupId>
@@ -230,8 +239,38 @@
         </executions>
       </plugin>
       <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <!-- A JVM for each module would load and compile the same libraries again, for ten seconds each. So a module leaves its tests to its
+               runner if that is among the modules of the build, and else runs them itself. The property becomes "true" or empty. -->
+          <execution>
+            <id>tests-elsewhere</id>
+            <phase>process-test-classes</phase>
+            <goals><goal>regex-property</goal></goals>
+            <configuration>
+              <name>tempo.test.elsewhere</name>
+              <value>true ${session.projects}</value>
+              <regex>^(true) .*io\.tempo:${tempo.test.runner}:.*|.+</regex>
+              <replacement>$1</replacement>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>test-jar</id>
+            <goals><goal>test-jar</goal></goals>
+            <configuration><skipIfEmpty>true</skipIfEmpty></configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <skip>${tempo.test.elsewhere}</skip>
           <argLine>${tempo.test.jvmArgs}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <!-- Each report would repeat the class path. -->

@@ -11,6 +11,11 @@
   </parent>
   <artifactId>core-tests</artifactId>
 
+  <properties>
+    <!-- Leaves more of the machine to ClusterTest, whose processes cost for as long as it takes. -->
+    <tempo.test.parallelism>3</tempo.test.parallelism>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><type>test-jar</type><scope>test</scope></dependency>

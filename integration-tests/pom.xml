@@ -1,5 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Tests with running servers: the API, clusters and killed processes. A module of its own, so that they run beside the browser's tests. -->
+<!--
+  Tests with running servers: the API, clusters and killed processes. Runs the tests of the components and of tempo-app in the same JVM.
+-->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
   <parent>
@@ -8,20 +10,28 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>integration-tests</artifactId>
-  <properties>
-    <!-- The longest class, ClusterTest, has many processes: with more beside it, it would end long after all others. -->
-    <tempo.test.parallelism>3</tempo.test.parallelism>
-  </properties>
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-app</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-app</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-distributor</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-livestore</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-blockbuilder</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-metricsgen</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-backend</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-okhttp</artifactId><scope>test</scope></dependency>
+    <dependency>
+      <groupId>io.grpc</groupId><artifactId>grpc-okhttp</artifactId><scope>test</scope>
+      <!-- OpenTelemetry's exporter needs the newer one that it brings. -->
+      <exclusions><exclusion><groupId>com.squareup.okio</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-sdk</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-otlp</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.duckdb</groupId><artifactId>duckdb_jdbc</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -31,6 +41,20 @@
         <configuration>
           <!-- There are no classes besides the tests. -->
           <compilerArgs combine.children="append"><arg>-Xlint:-path</arg></compilerArgs>
+        </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <dependenciesToScan>
+            <dependency>io.tempo:tempo-distributor:test-jar</dependency>
+            <dependency>io.tempo:tempo-livestore:test-jar</dependency>
+            <dependency>io.tempo:tempo-blockbuilder:test-jar</dependency>
+            <dependency>io.tempo:tempo-querier:test-jar</dependency>
+            <dependency>io.tempo:tempo-metricsgen:test-jar</dependency>
+            <dependency>io.tempo:tempo-backend:test-jar</dependency>
+            <dependency>io.tempo:tempo-app:test-jar</dependency>
+          </dependenciesToScan>
         </configuration>
       </plugin>
     </plugins>

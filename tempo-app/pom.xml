@@ -8,6 +8,10 @@
   </parent>
   <artifactId>tempo-app</artifactId>
 
+  <properties>
+    <tempo.test.runner>integration-tests</tempo.test.runner>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
@@ -46,12 +50,6 @@
               <includes><include>io/tempo/launcher/**</include></includes>
             </configuration>
           </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution><id>test-kit</id><goals><goal>test-jar</goal></goals></execution>
         </executions>
       </plugin>
       <plugin>

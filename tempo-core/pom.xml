@@ -8,6 +8,10 @@
   </parent>
   <artifactId>tempo-core</artifactId>
 
+  <properties>
+    <tempo.test.runner>core-tests</tempo.test.runner>
+  </properties>
+
   <dependencies>
     <dependency><groupId>com.linecorp.armeria</groupId><artifactId>armeria</artifactId></dependency>
     <dependency><groupId>com.linecorp.armeria</groupId><artifactId>armeria-grpc</artifactId></dependency>
@@ -68,16 +72,13 @@
     </resources>
     <plugins>
       <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- The module core-tests runs them, so that no other module waits for them; -Dtest=... runs one here. -->
-          <excludes><exclude>**/*</exclude></excludes>
-        </configuration>
-      </plugin>
-      <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
-          <execution><id>test-kit</id><goals><goal>test-jar</goal></goals></execution>
+          <execution>
+            <id>test-jar</id>
+            <!-- Other modules ask for it also where the container image is built, without sources of tests. -->
+            <configuration><skipIfEmpty>false</skipIfEmpty></configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>
@@ -89,6 +90,8 @@
           <pluginArtifact>io.grpc:protoc-gen-grpc-java:${version.grpc}:exe:${os.detected.classifier}</pluginArtifact>
           <pluginParameter>@generated=omit</pluginParameter>
           <attachProtoSources>false</attachProtoSources>
+          <!-- Sources that are generated again would have the whole module compiled again. -->
+          <checkStaleness>true</checkStaleness>
         </configuration>
         <executions>
           <execution><goals><goal>compile</goal><goal>compile-custom</goal></goals></execution>

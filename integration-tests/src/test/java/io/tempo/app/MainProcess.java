@@ -7,6 +7,8 @@ import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,7 +32,7 @@ final class MainProcess {
     private final Path archive;
 
     private MainProcess(Path folder) throws IOException {
-        classPath = jars(folder);
+        classPath = classPath(folder);
         archive = folder.resolve("tempo.jsa");
     }
 
@@ -60,6 +62,17 @@ final class MainProcess {
             shared = process;
         }
         return shared;
+    }
+
+    /**
+     * The jar that users get, where this build has made it: it shows what is left out of it by
+     * mistake, and classes are found in it sooner than in two hundred jars.
+     */
+    private static String classPath(Path folder) throws IOException {
+        URL location = Main.class.getProtectionDomain().getCodeSource().getLocation();
+        Path jar = Path.of(URI.create(location.toString())).resolveSibling("tempo.jar");
+        boolean packaged = location.getPath().endsWith(".jar");
+        return packaged && Files.exists(jar) ? jar.toString() : jars(folder);
     }
 
     /**

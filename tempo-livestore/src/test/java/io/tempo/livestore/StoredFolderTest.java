@@ -7,20 +7,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.testing.Checkout;
 import io.tempo.livestore.LiveStoreKit.SpanKey;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
-import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -70,12 +69,9 @@ class StoredFolderTest {
         }
     }
 
-    private static void copyFolder(Path target) throws IOException, URISyntaxException {
+    private static void copyFolder(Path target) throws IOException {
         Path source =
-                Path.of(
-                        Objects.requireNonNull(
-                                        StoredFolderTest.class.getResource("/live-store-folder"))
-                                .toURI());
+                Checkout.find("tempo-livestore/src/test/resources/live-store-folder").orElseThrow();
         List<Path> files;
         try (Stream<Path> found = Files.walk(source)) {
             files = found.filter(Files::isRegularFile).toList();

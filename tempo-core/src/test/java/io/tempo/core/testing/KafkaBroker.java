@@ -362,6 +362,7 @@ public final class KafkaBroker implements KafkaServer {
                 Map.of(
                         "metric.reporters", "",
                         "log.cleaner.dedupe.buffer.size", "2000000",
+                        "metadata.max.idle.interval.ms", "0",
                         "background.threads", "1",
                         "num.network.threads", "1",
                         "num.io.threads", "2"));
