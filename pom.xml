@@ -243,15 +243,16 @@
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
           <!-- A JVM for each module would load and compile the same libraries again, for ten seconds each. So a module leaves its tests to its
-               runner if that is among the modules of the build, and else runs them itself. The property becomes "true" or empty. -->
+               runner if that is among the modules of the build, and else runs them itself. The property becomes "true" or empty. Surefire
+               reads it in place of maven.test.skip, which therefore counts here. -->
           <execution>
             <id>tests-elsewhere</id>
             <phase>process-test-classes</phase>
             <goals><goal>regex-property</goal></goals>
             <configuration>
               <name>tempo.test.elsewhere</name>
-              <value>true ${session.projects}</value>
-              <regex>^(true) .*io\.tempo:${tempo.test.runner}:.*|.+</regex>
+              <value>true ${session.projects} skip=${maven.test.skip}</value>
+              <regex>^(true) .*(io\.tempo:${tempo.test.runner}:|skip=true).*|.+</regex>
               <replacement>$1</replacement>
             </configuration>
           </execution>
