@@ -64,7 +64,7 @@
     <tempo.test.parallelism>4</tempo.test.parallelism>
     <!-- Without the optimizing compiler, which costs short tests more than it gives; with room for what tests allocate, classes and code; and without
          the verification of bytecode, which comes from our own compiler. -->
-    <tempo.test.jvmArgs>-Xmx1g -Xmn400m -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tempo.test.jvmArgs>
+    <tempo.test.jvmArgs>-Xms1500m -Xmx1500m -Xmn500m -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tempo.test.jvmArgs>
     <tempo.test.classes>concurrent</tempo.test.classes>
     <!-- The module that runs this one's tests where both are built; see tests-elsewhere below. -->
     <tempo.test.runner>none</tempo.test.runner>

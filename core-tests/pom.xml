@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  Runs the tests of tempo-core while the modules that need it are built, and has those with real Kafka brokers and S3 servers.
+  Runs the tests of tempo-core while the modules that need it are built.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
@@ -12,31 +12,22 @@
   <artifactId>core-tests</artifactId>
 
   <properties>
-    <!-- Leaves more of the machine to ClusterTest, whose processes cost for as long as it takes. -->
-    <tempo.test.parallelism>3</tempo.test.parallelism>
+    <!-- These tests hardly wait, and the compiler needs the machine meanwhile. -->
+    <tempo.test.parallelism>2</tempo.test.parallelism>
   </properties>
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
-    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><scope>test</scope></dependency>
     <!-- What other programs write and read. -->
     <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-column</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-encoding</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.duckdb</groupId><artifactId>duckdb_jdbc</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.hardwood</groupId><artifactId>hardwood-core</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
     <plugins>
-      <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <!-- There are no classes besides the tests. -->
-          <compilerArgs combine.children="append"><arg>-Xlint:-path</arg></compilerArgs>
-        </configuration>
-      </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>

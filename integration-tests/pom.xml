@@ -1,6 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  Tests with running servers: the API, clusters and killed processes. Runs the tests of the components and of tempo-app in the same JVM.
+  Tests with running servers: Kafka, S3, the API, clusters and killed processes.
+  Runs the tests of the components and of tempo-app in the same JVM.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
@@ -10,6 +11,11 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>integration-tests</artifactId>
+
+  <properties>
+    <!-- Many of these tests wait for other processes. -->
+    <tempo.test.parallelism>6</tempo.test.parallelism>
+  </properties>
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-app</artifactId><scope>test</scope></dependency>

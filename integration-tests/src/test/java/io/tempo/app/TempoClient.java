@@ -27,7 +27,9 @@ final class TempoClient implements AutoCloseable {
     /** Far more than any answer takes; what lasts longer hangs. */
     private static final Duration HANGS = Duration.ofMinutes(3);
 
-    private final HttpClient http = HttpClient.newHttpClient();
+    /** Without threads of its own: handing over to them costs more than most answers. */
+    private final HttpClient http = HttpClient.newBuilder().executor(Runnable::run).build();
+
     private final int apiPort;
     private final int otlpPort;
 

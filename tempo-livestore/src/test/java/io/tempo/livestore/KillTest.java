@@ -17,11 +17,17 @@ import io.tempo.core.storage.PollSettings;
 import io.tempo.core.testing.ChildJvm;
 import io.tempo.livestore.LiveStoreKit.SpanKey;
 
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -32,14 +38,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.regex.Pattern;
 
 /** Kills a process that takes spans, again and again, without warning. */
+@Order(2)
 class KillTest {
 
     private static final Instant START = Instant.parse("2026-05-01T12:00:00Z");
 
-    private static final Pattern ACKNOWLEDGED = Pattern.compile("(?m)^(\\d+)\\R");
+    /** Far more than a process needs to start or to store a request, also on a busy machine. */
+    private static final int SILENCE_MILLIS = 180_000;
 
     @TempDir Path directory;
 
@@ -67,29 +74,32 @@ class KillTest {
         return Requests.trace(number / 3 + 1, number * 20L + 1, 20, START, "x".repeat(500));
     }
 
-    /** Gives the number of the last request that was acknowledged. */
-    private int killAfter(int acknowledgements, int first) {
-        try (ChildJvm victim =
-                ChildJvm.of(Victim.class, directory.toString(), Integer.toString(first))
-                        .start(directory.resolve("output-" + first + ".log"))) {
-            victim.passes(
-                    "enough is acknowledged",
-                    () ->
-                            assertThat(lastAcknowledged(victim))
-                                    .isGreaterThanOrEqualTo(first + acknowledgements - 1));
-            victim.kill();
-            return lastAcknowledged(victim);
+    /**
+     * Gives the number of the last request that was acknowledged. Acknowledgements come over a
+     * socket: between two looks at a file the process would store thousands of requests.
+     */
+    private int killAfter(int acknowledgements, int first) throws IOException {
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                ChildJvm victim =
+                        ChildJvm.of(
+                                        Victim.class,
+                                        directory.toString(),
+                                        Integer.toString(first),
+                                        Integer.toString(server.getLocalPort()))
+                                .start(directory.resolve("output-" + first + ".log"))) {
+            server.setSoTimeout(SILENCE_MILLIS);
+            try (Socket socket = server.accept()) {
+                socket.setSoTimeout(SILENCE_MILLIS);
+                InputStream acknowledged = socket.getInputStream();
+                assertThat(acknowledged.readNBytes(acknowledgements))
+                        .as("acknowledgements of %s", victim)
+                        .hasSize(acknowledgements);
+                victim.kill();
+                return first + acknowledgements + acknowledged.readAllBytes().length - 1;
+            } catch (SocketTimeoutException e) {
+                throw new AssertionError("nothing is acknowledged by " + victim, e);
+            }
         }
-    }
-
-    /** The last number in a whole line of its own, or -1. */
-    private static int lastAcknowledged(ChildJvm victim) {
-        return ACKNOWLEDGED
-                .matcher(victim.output())
-                .results()
-                .mapToInt(line -> Integer.parseInt(line.group(1)))
-                .max()
-                .orElse(-1);
     }
 
     private Map<SpanKey, Integer> findAll() throws IOException {
@@ -163,18 +173,21 @@ class KillTest {
         }
     }
 
-    /** The process that is killed: says the number of each request that it has stored. */
+    /** The process that is killed: sends a byte for each request that it has stored. */
     static final class Victim {
 
         private Victim() {}
 
         public static void main(String[] args) throws Exception {
+            Socket test = new Socket(InetAddress.getLoopbackAddress(), Integer.parseInt(args[2]));
+            // What is held back would be lost with the process.
+            test.setTcpNoDelay(true);
             LiveStore store = new Parts(Path.of(args[0])).store;
             store.start();
             for (int i = Integer.parseInt(args[1]); ; ) {
                 try {
                     store.push(LiveStoreKit.TENANT, LiveStoreKit.batch(request(i)));
-                    System.out.println(i);
+                    test.getOutputStream().write(0);
                     i++;
                 } catch (IngestBackpressureException e) {
                     Thread.onSpinWait();

@@ -14,7 +14,6 @@ import io.tempo.core.testing.SharedBroker;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -30,7 +29,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The sink in front of a real broker: what only that can show. */
-@Order(1)
 @ResourceLock(SharedBroker.LOCK)
 class KafkaSpanSinkBrokerTest extends SpanSinkKit<KafkaBroker> {
 

@@ -3,35 +3,24 @@ package io.tempo.core.testing.kafka;
 import io.tempo.core.testing.BatchDamage;
 import io.tempo.core.testing.KafkaBroker;
 import io.tempo.core.testing.KafkaServer;
+import io.tempo.core.testing.SharedBroker;
 
 import org.apache.kafka.clients.admin.NewTopic;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** A real broker keeps the contract. One of its own, since it is stopped and damaged. */
+/** A real broker keeps the contract. */
 @Order(1)
+@ResourceLock(SharedBroker.LOCK)
 class KafkaBrokerTest {
 
-    private static KafkaBroker broker;
-
-    @BeforeAll
-    static void start(@TempDir Path directory) {
-        broker = KafkaBroker.start(directory);
-    }
-
-    @AfterAll
-    static void stop() {
-        if (broker != null) {
-            broker.close();
-        }
-    }
+    private final KafkaBroker broker = SharedBroker.get();
 
     @Nested
     class Logs extends LogContract {

@@ -8,7 +8,6 @@ import io.tempo.core.testing.SharedBroker;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.SslAuthenticationException;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -17,7 +16,6 @@ import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 
 /** Clients of the span log and a real broker that shows a certificate and wants one. */
-@Order(1)
 @ResourceLock(SharedBroker.LOCK)
 class KafkaTlsTest {
 
