@@ -38,14 +38,19 @@ final class FrequentMessages {
     }
 
     private static void sample(StringBuilder out, Sample sample) {
-        out.append('{');
-        int empty = out.length();
-        integer(out, empty, "timestampMs", sample.getTimestampMs());
-        if (Double.doubleToRawLongBits(sample.getValue()) != 0) {
-            name(out, empty, "value");
-            JsonText.number(out, sample.getValue());
+        long millis = sample.getTimestampMs();
+        if (millis == 0) {
+            ProtoJson.anyMessage(out, sample);
+            return;
         }
-        out.append('}');
+        // Most of an answer is samples: each in as few steps as can be.
+        out.append("{\"timestampMs\":\"").append(millis);
+        if (Double.doubleToRawLongBits(sample.getValue()) == 0) {
+            out.append("\"}");
+        } else {
+            JsonText.number(out.append("\",\"value\":"), sample.getValue());
+            out.append('}');
+        }
     }
 
     private static void series(StringBuilder out, TimeSeries series) {

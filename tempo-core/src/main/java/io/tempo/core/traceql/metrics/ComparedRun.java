@@ -2,17 +2,14 @@ package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
-import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.Intrinsic;
-import io.tempo.core.traceql.MetricsFunction;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Scope;
 import io.tempo.core.traceql.StaticType;
-import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.EntryKeys;
 import io.tempo.core.traceql.engine.SpanKeys;
 import io.tempo.core.traceql.engine.TableEvaluation;
@@ -27,9 +24,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 
 /**
- * One pass of {@code compare} over a table: first which spans count and where, then attribute after
- * attribute. Each costs a key and an addition per value that occurs, and for a range query the
- * additions again for its frequent values; objects are made only of these. For one thread.
+ * One pass of {@code compare} over the spans of a table that count, attribute after attribute. Each
+ * costs a key and an addition per value that occurs, and for a range query the additions again for
+ * its frequent values; objects are made only of these. For one thread.
  */
 final class ComparedRun {
 
@@ -46,12 +43,12 @@ final class ComparedRun {
                     Intrinsic.INSTRUMENTATION_VERSION);
 
     private final MetricsUnit unit;
-    private final MetricsFunction.Compare function;
     private final TraceTable table;
     private final TableEvaluation evaluation;
     private final ComparedSeries result;
-    private final Bits selected;
-    private final AdjustedCounts adjusted;
+    private final IntervalWindow window;
+
+    /** Of the window. */
     private final int intervals;
 
     private final BooleanSupplier cancelled;
@@ -68,25 +65,25 @@ final class ComparedRun {
     private final int[] batch = new int[SpanBatch.CAPACITY];
     private final int[] keys = new int[SpanBatch.CAPACITY];
 
+    /**
+     * @param spans at least one
+     */
     ComparedRun(
             MetricsUnit unit,
-            MetricsFunction.Compare function,
             TraceTable table,
             TableEvaluation evaluation,
+            ComparedSpans spans,
             ComparedSeries result,
             BooleanSupplier cancelled) {
         this.unit = unit;
-        this.function = function;
         this.table = table;
         this.evaluation = evaluation;
         this.result = result;
-        this.selected = evaluation.matching(function.filter());
-        this.adjusted = unit.extrapolated() ? new AdjustedCounts(table) : null;
-        this.intervals = unit.axis().intervals();
-        Bits candidates = evaluation.candidates();
-        this.all = new ComparedSpans(candidates.count(0, candidates.size()));
+        this.all = spans;
+        this.window = spans.narrow(unit.axis().intervals());
+        this.intervals = window.count();
         this.cancelled = cancelled;
-        this.keyed = new KeyedCells(2 * intervals, result.memory());
+        this.keyed = new KeyedCells(window.width(), result.memory());
     }
 
     void evaluate() {
@@ -96,10 +93,6 @@ final class ComparedRun {
     }
 
     private void run() {
-        new SpanFeed(table, evaluation, unit.sampling(), unit.axis(), cancelled, this::add).run();
-        if (all.count == 0) {
-            return;
-        }
         for (Intrinsic intrinsic : INTRINSICS) {
             count(new IntrinsicField(intrinsic, Position.NONE));
         }
@@ -114,25 +107,6 @@ final class ComparedRun {
             }
         }
         mentioned.forEach(this::count);
-    }
-
-    private void add(SpanBatch found) {
-        if (adjusted != null) {
-            adjusted.load(found);
-        }
-        long[] starts = table.numbers(NumberField.SPAN_START);
-        for (int i = 0; i < found.count; i++) {
-            int span = found.spans[i];
-            int cell = found.intervals[i] + (isSelected(span, starts) ? intervals : 0);
-            all.add(span, cell, found.weights[i]);
-        }
-    }
-
-    private boolean isSelected(int span, long[] starts) {
-        return selected.get(span)
-                && (function.startNanos() == 0
-                        || starts[span] > function.startNanos()
-                                && starts[span] <= function.endNanos());
     }
 
     /** Adds the counts of all attributes of a scope. */
@@ -212,10 +186,10 @@ final class ComparedRun {
      */
     private void countIds(String name, AttributeEntries entries, int[] cells) {
         int[] owners = entries.owners();
-        double[] totals = result.total(name);
+        double[] totals = new double[2 * intervals];
         double[] row = new double[2 * intervals];
-        long ofBaseline = function.topN();
-        long ofSelection = function.topN();
+        long ofBaseline = result.shown();
+        long ofSelection = result.shown();
         for (int e = 0; e < entries.count(); e++) {
             int cell = cells[owners[e]];
             if (cell < 0) {
@@ -224,10 +198,11 @@ final class ComparedRun {
             totals[cell]++;
             if (cell < intervals ? ofBaseline-- > 0 : ofSelection-- > 0) {
                 row[cell] = 1;
-                result.add(name, entryKeys.value(e + 1).toAnyValue(), row, 0);
+                result.add(name, entryKeys.value(e + 1).toAnyValue(), row, 0, window);
                 row[cell] = 0;
             }
         }
+        result.addTotal(name, totals, window);
     }
 
     /** As {@link #count}, of an attribute with many values. */
@@ -255,7 +230,7 @@ final class ComparedRun {
         if (!any) {
             return;
         }
-        addTo(result.total(name), totals);
+        result.addTotal(name, totals, window);
         int[] rowOf = frequentRows(entryKeys.bound());
         for (int from = 0; keyOf != null && from < entries.count(); from += batch.length) {
             int to = Math.min(entries.count(), from + batch.length);
@@ -331,7 +306,7 @@ final class ComparedRun {
             return;
         }
         String name = field.text();
-        addTo(result.total(name), totals);
+        result.addTotal(name, totals, window);
         int[] rowOf = frequentRows(column.bound());
         double[] counts = keyed.counts();
         for (int from = 0; intervals > 1 && from < all.count; from += batch.length) {
@@ -351,7 +326,7 @@ final class ComparedRun {
         int bound = keyed.bound();
         int width = keyed.width();
         double[] counts = keyed.counts();
-        double[] totals = result.total(name);
+        double[] totals = new double[width];
         beginKeys(0, bound);
         for (int key = 1; key < bound; key++) {
             int row = key * width;
@@ -361,6 +336,7 @@ final class ComparedRun {
                 totals[cell] += counts[row + cell];
             }
         }
+        result.addTotal(name, totals, window);
         FrequentKeys frequent = new FrequentKeys(frequency, bound, result.kept());
         for (int key = 1; key < bound; key++) {
             if (frequent.isKept(key)) {
@@ -410,7 +386,7 @@ final class ComparedRun {
 
     private void addRow(String name, Value value, int row) {
         if (!value.isNil()) {
-            result.add(name, value.toAnyValue(), keyed.counts(), row * keyed.width());
+            result.add(name, value.toAnyValue(), keyed.counts(), row * keyed.width(), window);
         }
     }
 
@@ -438,11 +414,5 @@ final class ComparedRun {
             a += numbers[i];
         }
         return a + b + (c + d);
-    }
-
-    private static void addTo(double[] to, double[] from) {
-        for (int i = 0; i < to.length; i++) {
-            to[i] += from[i];
-        }
     }
 }

@@ -73,6 +73,11 @@ final class ComparedSeries extends UnitSeries {
         return memory;
     }
 
+    /** How many values of an attribute are shown in each group. */
+    long shown() {
+        return function.topN();
+    }
+
     /** How many values of an attribute are kept in each group. */
     int kept() {
         return (int) Math.max(MIN_KEPT, KEPT_PER_SHOWN * function.topN());
@@ -80,21 +85,31 @@ final class ComparedSeries extends UnitSeries {
 
     @Override
     void evaluate(TraceTable table, TableEvaluation evaluation, BooleanSupplier cancelled) {
-        new ComparedRun(unit, function, table, evaluation, this, cancelled).evaluate();
+        ComparedSpans spans = ComparedSpans.find(unit, function, table, evaluation, cancelled);
+        if (spans.count > 0) {
+            new ComparedRun(unit, table, evaluation, spans, this, cancelled).evaluate();
+        }
     }
 
-    /** The counts of an attribute as a whole: baseline intervals, then those of the selection. */
-    double[] total(String attribute) {
-        return occurrences(attribute).total;
+    /**
+     * Adds counts of an attribute as a whole.
+     *
+     * @param row has the cells of the window
+     */
+    void addTotal(String attribute, double[] row, IntervalWindow window) {
+        double[] total = occurrences(attribute).total;
+        for (int cell = 0; cell < window.width(); cell++) {
+            total[window.widen(cell)] += row[cell];
+        }
     }
 
     /**
      * Adds counts of a value.
      *
-     * @param row has them from {@code from} on, as {@link #total}
+     * @param row has the cells of the window from {@code from} on
      */
-    void add(String attribute, AnyValue value, double[] row, int from) {
-        scratch.setNonZero(row, from);
+    void add(String attribute, AnyValue value, double[] row, int from, IntervalWindow window) {
+        scratch.setNonZero(row, from, window);
         add(occurrences(attribute), value, scratch);
     }
 

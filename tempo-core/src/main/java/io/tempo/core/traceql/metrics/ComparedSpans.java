@@ -1,6 +1,14 @@
 package io.tempo.core.traceql.metrics;
 
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.traceql.MetricsFunction;
+import io.tempo.core.traceql.engine.Bits;
+import io.tempo.core.traceql.engine.TableEvaluation;
+
 import java.util.Arrays;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /** The spans that count: where each does, and how much. */
 final class ComparedSpans {
@@ -15,13 +23,50 @@ final class ComparedSpans {
     /**
      * @param expected how many there will be, about
      */
-    ComparedSpans(int expected) {
+    private ComparedSpans(int expected) {
         this.spans = new int[expected + 1];
         this.cells = new int[expected + 1];
         this.weights = new double[expected + 1];
     }
 
-    void add(int span, int cell, double weight) {
+    /** Finds those of a table. */
+    static ComparedSpans find(
+            MetricsUnit unit,
+            MetricsFunction.Compare function,
+            TraceTable table,
+            TableEvaluation evaluation,
+            BooleanSupplier cancelled) {
+        Bits selected = evaluation.matching(function.filter());
+        AdjustedCounts adjusted = unit.extrapolated() ? new AdjustedCounts(table) : null;
+        int intervals = unit.axis().intervals();
+        Bits candidates = evaluation.candidates();
+        ComparedSpans all = new ComparedSpans(candidates.count(0, candidates.size()));
+        Consumer<SpanBatch> add =
+                found -> {
+                    if (adjusted != null) {
+                        adjusted.load(found);
+                    }
+                    long[] starts = table.numbers(NumberField.SPAN_START);
+                    for (int i = 0; i < found.count; i++) {
+                        int span = found.spans[i];
+                        boolean chosen = selected.get(span) && isInTime(function, starts[span]);
+                        all.add(
+                                span,
+                                found.intervals[i] + (chosen ? intervals : 0),
+                                found.weights[i]);
+                    }
+                };
+        new SpanFeed(table, evaluation, unit.sampling(), unit.axis(), cancelled, add).run();
+        return all;
+    }
+
+    /** Whether a span begins in the selection's own time, if that has one. */
+    private static boolean isInTime(MetricsFunction.Compare function, long startNanos) {
+        return function.startNanos() == 0
+                || (startNanos > function.startNanos() && startNanos <= function.endNanos());
+    }
+
+    private void add(int span, int cell, double weight) {
         if (count == spans.length) {
             spans = Arrays.copyOf(spans, count * 2);
             cells = Arrays.copyOf(cells, count * 2);
@@ -30,5 +75,26 @@ final class ComparedSpans {
         spans[count] = span;
         cells[count] = cell;
         weights[count++] = weight;
+    }
+
+    /**
+     * Finds the intervals that have spans, and changes {@link #cells} to those of that window. To be
+     * called once, when all spans are added and there is at least one.
+     *
+     * @param intervals of the query
+     */
+    IntervalWindow narrow(int intervals) {
+        int first = intervals;
+        int last = 0;
+        for (int i = 0; i < count; i++) {
+            int interval = cells[i] < intervals ? cells[i] : cells[i] - intervals;
+            first = Math.min(first, interval);
+            last = Math.max(last, interval);
+        }
+        IntervalWindow window = new IntervalWindow(first, last - first + 1, intervals);
+        for (int i = 0; i < count; i++) {
+            cells[i] = window.narrow(cells[i]);
+        }
+        return window;
     }
 }

@@ -46,6 +46,16 @@ final class SparseRow {
         }
     }
 
+    /** The same from a row that has the cells of a window alone. */
+    void setNonZero(double[] row, int from, IntervalWindow window) {
+        size = 0;
+        for (int cell = 0; cell < window.width(); cell++) {
+            if (row[from + cell] != 0) {
+                append(window.widen(cell), row[from + cell]);
+            }
+        }
+    }
+
     /** Becomes the cells from {@code row[from]} on that are not NaN. */
     void setNumbers(double[] row, int from) {
         size = 0;

@@ -20,6 +20,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -175,9 +177,13 @@ class CompareTest {
         }
     }
 
-    /** Attributes with few values, with many, and with a value of its own for each span. */
-    @Test
-    void countsAreThoseOfSpansOneByOne() {
+    /**
+     * Attributes with few values, with many, and with a value of its own for each span; of a table
+     * that has spans in all intervals, in some, or in one.
+     */
+    @ParameterizedTest
+    @CsvSource({"0, 20", "3, 9", "0, 1", "7, 1", "19, 1"})
+    void countsAreThoseOfSpansOneByOne(int firstInterval, int withSpans) {
         int count = 10_000;
         int intervals = 20;
         TestSpans spans = new TestSpans();
@@ -186,7 +192,7 @@ class CompareTest {
         double[] frequent = new double[2 * intervals];
         double[] all = new double[2 * intervals];
         for (int i = 0; i < count; i++) {
-            int interval = i * 7 % intervals;
+            int interval = firstInterval + i * 7 % withSpans;
             boolean selected = i % 3 == 0;
             String many = i % 2 == 0 ? "frequent" : "m" + i;
             spans.begin(1 + i / 10, i + 1, 0)
