@@ -48,6 +48,7 @@ public final class KafkaBroker implements KafkaServer {
     private final Optional<Tls> tls;
     private final Thread hook;
     private Process process;
+    private boolean killed;
 
     /**
      * What the brokers of a cluster have in common.
@@ -179,6 +180,14 @@ public final class KafkaBroker implements KafkaServer {
             throw new UncheckedIOException(e);
         }
         awaitReady();
+        if (killed) {
+            killed = false;
+            if (!BrokerGroups.await(this, logFile().toPath())) {
+                // One that ends in order resigns first, and so loads its groups only once.
+                stop();
+                start();
+            }
+        }
     }
 
     @Override
@@ -189,6 +198,7 @@ public final class KafkaBroker implements KafkaServer {
 
     @Override
     public void kill() {
+        killed = true;
         process.destroyForcibly();
         awaitEnd();
     }
