@@ -238,9 +238,11 @@ class ReplayTest {
         }
     }
 
+    /** -1 while it has no partition, which may be between any two looks at it. */
     private static long position(KafkaLiveStore store) {
-        return store.status().partitions().isEmpty()
-                ? -1
-                : store.status().partitions().getFirst().current();
+        return store.status().partitions().stream()
+                .mapToLong(partition -> partition.current())
+                .findFirst()
+                .orElse(-1);
     }
 }
