@@ -27,16 +27,11 @@ import java.util.concurrent.TimeUnit;
 /** Does jobs on the partitions of the span log that this process has. Thread-safe. */
 public final class PartitionReader {
 
-    /**
-     * The most data that a job on several partitions scans, which takes some milliseconds. For
-     * more, a job and a processor for each partition are faster, whatever their messages cost.
-     */
-    private static final long MAX_SHARED_SCAN_BYTES = 8_000_000;
-
     /** About what a span takes in a block. */
     private static final long SPAN_BYTES = 80;
 
     private final RecentPartitions recent;
+    private final int processors;
     private final boolean failOnHighLag;
     private final Clock clock;
     private final TableMemory memory;
@@ -45,17 +40,20 @@ public final class PartitionReader {
     /**
      * A reader of partitions.
      *
+     * @param processors how many jobs are done at a time
      * @param failOnHighLag whether an answer says so if it may lack spans that have been
      *     acknowledged and not read yet
      * @param memory for the tables of all jobs
      */
     public PartitionReader(
             RecentPartitions recent,
+            int processors,
             boolean failOnHighLag,
             Clock clock,
             TableMemory memory,
             MeterRegistry metrics) {
         this.recent = recent;
+        this.processors = processors;
         this.failOnHighLag = failOnHighLag;
         this.clock = clock;
         this.memory = memory;
@@ -132,8 +130,11 @@ public final class PartitionReader {
                 bytes += bytes(part);
             }
         }
-        if (job.isSplittable() && bytes > MAX_SHARED_SCAN_BYTES) {
-            throw new SplitJobException("the partitions have about " + bytes + " bytes to scan");
+        int asked = job.scope().partitionCount();
+        int share = ScanShare.partitions(asked, bytes, recent.partitionCount(), processors);
+        if (share < asked) {
+            throw new SplitJobException(
+                    "the partitions have about " + bytes + " bytes to scan", share);
         }
         return TableRun.of(task, control, memory, run -> wanted.forEach(run::visit));
     }

@@ -41,6 +41,7 @@ final class LiveStoreProcess implements Composition {
                 new LiveStoreServer(
                         new PartitionReader(
                                 store,
+                                jobs,
                                 config.liveStore().failOnHighLag(),
                                 shell.clock(),
                                 new TableMemory(shell.memory().tableBytes(), store::memoryBytes),

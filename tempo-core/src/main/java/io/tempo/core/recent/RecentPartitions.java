@@ -30,6 +30,9 @@ public interface RecentPartitions {
      */
     Opened open(TenantId tenant, int partition, Predicate<UUID> stored) throws NotOwnedException;
 
+    /** How many partitions this process has now. */
+    int partitionCount();
+
     /**
      * A view of a partition.
      *

@@ -171,6 +171,11 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         return new Opened(view, behind);
     }
 
+    @Override
+    public int partitionCount() {
+        return partitions.size();
+    }
+
     /** Heap bytes of all spans that it has in memory. */
     public long memoryBytes() {
         return stores.memoryBytes();

@@ -7,6 +7,7 @@ import io.tempo.querier.job.Task;
 
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * A job, and what its query has to know of it.
@@ -35,13 +36,27 @@ record PlannedJob(Job job, String place, int rowGroup, long startNanos, long end
         return ofAnyTime(new Job(tenant, task, partitions), partitions.name());
     }
 
-    /** A job for each of its partitions; itself if it is on other data. */
-    List<PlannedJob> split() {
-        if (!(job.scope() instanceof Scope.Partitions all)) {
+    /**
+     * Jobs on fewer partitions each, in the same order; itself if it is not {@linkplain
+     * Job#isSplittable splittable}.
+     *
+     * @param most partitions of one job; at least 1
+     */
+    List<PlannedJob> split(int most) {
+        if (!(job.scope() instanceof Scope.Partitions all) || !job.isSplittable()) {
             return List.of(this);
         }
-        return all.numbers().stream()
-                .map(one -> of(new Scope.Partitions(one, all.stored()), job.tenant(), job.task()))
+        int count = all.partitionCount();
+        // At least two, whatever another process has asked for, or this would never end.
+        int parts = Math.max(2, Math.ceilDiv(count, most));
+        return IntStream.range(0, parts)
+                .mapToObj(i -> all.numbers().subList(i * count / parts, (i + 1) * count / parts))
+                .map(some -> of(new Scope.Partitions(some, all.stored()), job.tenant(), job.task()))
                 .toList();
+    }
+
+    /** How many jobs it can be split into: its partitions, or 1. */
+    int pieces() {
+        return Math.max(1, job.scope().partitionCount());
     }
 }

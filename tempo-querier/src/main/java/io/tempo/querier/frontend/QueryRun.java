@@ -8,7 +8,6 @@ import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SplitJobException;
 
 import java.util.ArrayDeque;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -54,7 +53,7 @@ final class QueryRun implements JobQueue.Source {
     private final PriorityQueue<Attempt> finished =
             new PriorityQueue<>(Comparator.comparing(attempt -> attempt.position));
 
-    /** For each job of the plan, how many results are still to be merged: 1, unless it is split. */
+    /** For each job of the plan, how many {@link PlannedJob#pieces} are still to be merged. */
     private final int[] pending;
 
     private final SortedSet<String> unreadable = new TreeSet<>();
@@ -138,8 +137,7 @@ final class QueryRun implements JobQueue.Source {
         this.query = query;
         this.incomplete = incomplete;
         this.jobs = plan.jobs().size();
-        this.pending = new int[jobs];
-        Arrays.fill(pending, 1);
+        this.pending = plan.jobs().stream().mapToInt(PlannedJob::pieces).toArray();
         this.released = Math.min(plan.headStart().jobs(), pending.length);
     }
 
@@ -198,7 +196,7 @@ final class QueryRun implements JobQueue.Source {
      * Where a result stands in the order of merging.
      *
      * @param index of its job in the plan
-     * @param following how many results of that job come after it
+     * @param following how many pieces of that job come after it
      */
     private record Position(int index, int following) implements Comparable<Position> {
 
@@ -296,20 +294,21 @@ final class QueryRun implements JobQueue.Source {
             if (!stopped) {
                 retried++;
                 if (job().isSplittable()) {
-                    split(attempt, tried);
+                    split(1, attempt, tried);
                 } else {
                     again.add(new Attempt(position, job, attempt, tried));
                 }
             }
         }
 
-        private void split(int attempt, Set<JobQueue.Connection> avoided) {
-            List<PlannedJob> parts = job.split();
-            pending[position.index] = parts.size();
+        private void split(int most, int attempt, Set<JobQueue.Connection> avoided) {
+            List<PlannedJob> parts = job.split(most);
             jobs += parts.size() - 1;
-            for (int i = 0; i < parts.size(); i++) {
-                Position ofPart = new Position(position.index, parts.size() - 1 - i);
-                again.add(new Attempt(ofPart, parts.get(i), attempt, new HashSet<>(avoided)));
+            int following = position.following + job.pieces();
+            for (PlannedJob part : parts) {
+                following -= part.pieces();
+                Position ofPart = new Position(position.index, following);
+                again.add(new Attempt(ofPart, part, attempt, new HashSet<>(avoided)));
             }
         }
 
@@ -325,7 +324,8 @@ final class QueryRun implements JobQueue.Source {
             try {
                 underWay.remove(this);
                 if (!stopped && isMendedBySplit(cause)) {
-                    split(number, Set.of());
+                    int most = cause instanceof SplitJobException s ? s.partitionsPerJob() : 1;
+                    split(most, number, Set.of());
                 } else if (!stopped) {
                     failure = cause;
                     stopped = true;
@@ -464,12 +464,12 @@ final class QueryRun implements JobQueue.Source {
             nextInOrder++;
         }
         Attempt first = finished.peek();
-        if (first == null || plan.inOrder() && !isNext(first.position)) {
+        if (first == null || plan.inOrder() && !isNext(first)) {
             return null;
         }
         finished.remove();
         unmergedBytes -= first.bytes;
-        pending[first.position.index]--;
+        pending[first.position.index] -= first.job.pieces();
         JobWork done = first.result.work();
         work = work.plus(done);
         unreadable.addAll(done.unreadable());
@@ -479,8 +479,9 @@ final class QueryRun implements JobQueue.Source {
         return first;
     }
 
-    private boolean isNext(Position position) {
-        return position.index == nextInOrder && position.following == pending[nextInOrder] - 1;
+    private boolean isNext(Attempt attempt) {
+        return attempt.position.index == nextInOrder
+                && attempt.position.following + attempt.job.pieces() == pending[nextInOrder];
     }
 
     /**

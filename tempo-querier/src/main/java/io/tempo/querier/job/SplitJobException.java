@@ -1,13 +1,30 @@
 package io.tempo.querier.job;
 
 /**
- * A job on several partitions was not done: the query-frontend is to ask for each on its own. This
+ * A job on several partitions was not done: the query-frontend is to ask for fewer at a time. This
  * is an ordinary outcome, so it has no stack trace.
  */
 public final class SplitJobException extends RuntimeException {
 
-    /** An outcome that says why the partitions cannot share the job. */
+    private final int partitionsPerJob;
+
+    /** An outcome that says why each partition needs a job of its own. */
     public SplitJobException(String reason) {
+        this(reason, 1);
+    }
+
+    /**
+     * An outcome that says why so many partitions cannot share a job.
+     *
+     * @param partitionsPerJob how many can; less than 1 counts as 1
+     */
+    public SplitJobException(String reason, int partitionsPerJob) {
         super(reason, null, false, false);
+        this.partitionsPerJob = Math.max(1, partitionsPerJob);
+    }
+
+    /** How many partitions may still share a job; at least 1. */
+    public int partitionsPerJob() {
+        return partitionsPerJob;
     }
 }

@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.jobs.JobDone;
+import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.JobWorkMessage;
 import io.tempo.core.jobs.NamesAnswer;
 import io.tempo.core.jobs.OutlineAnswer;
@@ -139,6 +140,11 @@ final class AnswerCodec {
                         work.getNanos(),
                         work.getUnreadableList(),
                         work.getGoneList().stream().map(UUID::fromString).toList()));
+    }
+
+    /** What a failure of the kind {@code SPLIT} asks for. */
+    static SplitJobException split(JobFailed failure) {
+        return new SplitJobException(failure.getMessage(), failure.getPartitionsPerJob());
     }
 
     private static Answer answer(JobDone done, Job job) {

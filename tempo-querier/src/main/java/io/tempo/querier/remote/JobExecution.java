@@ -67,7 +67,9 @@ record JobExecution(int maxMessageBytes) {
         } catch (CancellationException e) {
             return failure(JobFailureKind.LOST, "the job was cancelled");
         } catch (SplitJobException e) {
-            return failure(JobFailureKind.SPLIT, e.getMessage());
+            Outcome.Failed split = failure(JobFailureKind.SPLIT, e.getMessage());
+            split.message().setPartitionsPerJob(e.partitionsPerJob());
+            return split;
         } catch (RecentPartitions.NotOwnedException e) {
             return failure(JobFailureKind.NOT_OWNED, e.getMessage());
         } catch (TraceQlEvaluationException e) {

@@ -21,7 +21,6 @@ import io.tempo.core.jobs.QuerierMessage;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.querier.frontend.JobQueue;
-import io.tempo.querier.job.SplitJobException;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -277,7 +276,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
                 case NOT_EVALUABLE ->
                         assignment.fail(new TraceQlEvaluationException(reason.getMessage()));
                 case TOO_LARGE -> assignment.fail(new AnswerTooLargeException(reason.getMessage()));
-                case SPLIT -> assignment.fail(new SplitJobException(reason.getMessage()));
+                case SPLIT -> assignment.fail(AnswerCodec.split(reason));
                 case LOST -> assignment.lost("querier " + name + ": " + reason.getMessage());
                 case INTERNAL, NOT_OWNED, UNRECOGNIZED ->
                         assignment.fail(

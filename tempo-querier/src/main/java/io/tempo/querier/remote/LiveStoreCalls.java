@@ -196,7 +196,7 @@ final class LiveStoreCalls implements AutoCloseable {
         switch (reason.getKind()) {
             case NOT_EVALUABLE -> throw new TraceQlEvaluationException(reason.getMessage());
             case TOO_LARGE -> throw new AnswerTooLargeException(reason.getMessage());
-            case SPLIT -> throw new SplitJobException(reason.getMessage());
+            case SPLIT -> throw AnswerCodec.split(reason);
             case NOT_OWNED -> {
                 // It has moved to somebody who is not known yet.
                 client.misplaced();

@@ -125,6 +125,40 @@ final class QueryRunTest {
         assertThat(merged).isEqualTo(single.stream().map(PlannedJob::job).toList());
     }
 
+    @Test
+    void aPartThatIsSplitAgainKeepsItsPlace() throws Exception {
+        CompletableFuture<Void> query = runShared(0, 1, 2, 3, 4, 5, 6);
+        given.take().fail(new SplitJobException("too much data", 3));
+        List<JobQueue.Assignment> parts = List.of(given.take(), given.take(), given.take());
+        parts.get(2).succeed(DONE);
+        parts.get(1).lost("its querier has gone");
+        List.of(given.take(), given.take()).reversed().forEach(part -> part.succeed(DONE));
+        parts.get(0).succeed(DONE);
+        query.join();
+        assertThat(mergedPartitions())
+                .containsExactly(List.of(0, 1), List.of(2), List.of(3), List.of(4, 5, 6));
+    }
+
+    @Test
+    void aSplitGivesSmallerJobsWhateverSizeIsAskedFor() throws Exception {
+        CompletableFuture<Void> query = runShared(0, 1);
+        given.take().fail(new SplitJobException("too much data", Integer.MAX_VALUE));
+        succeed(2);
+        query.join();
+        assertThat(mergedPartitions()).containsExactly(List.of(0), List.of(1));
+    }
+
+    private CompletableFuture<Void> runShared(Integer... partitions) {
+        queue.connect(100, new TestWorker(given::add));
+        PlannedJob shared = job(new Scope.Partitions(List.of(partitions), StoredBlocks.NONE));
+        return run(
+                new QueryRun.Plan(List.of(shared), job -> true, this::merge, true, () -> 0, 9, 2));
+    }
+
+    private List<List<Integer>> mergedPartitions() {
+        return merged.stream().map(job -> ((Scope.Partitions) job.scope()).numbers()).toList();
+    }
+
     private CompletableFuture<Void> runWithHeadStart(long nanos, Predicate<PlannedJob> needed) {
         queue.connect(100, new TestWorker(given::add));
         return run(

@@ -18,6 +18,8 @@ import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.time.Duration;
 import java.util.List;
@@ -30,6 +32,13 @@ final class SharedJobsTest extends LiveStoresFixture {
         ownedBy(of);
         ofFrontend = owners;
         querier(settings("zone-a", LONG, LONG));
+    }
+
+    private TestLiveStore full(LiveStoreServer.Settings settings) {
+        TestLiveStore store = new TestLiveStore("a", "", settings);
+        stores.add(store);
+        IntStream.range(0, FrontendKit.BLOCKS).forEach(block -> add(store, block));
+        return store;
     }
 
     @Test
@@ -62,15 +71,16 @@ final class SharedJobsTest extends LiveStoresFixture {
         assertThat(kit.seenMoment()).isOne();
     }
 
-    @Test
-    void muchDataIsScannedByAJobForEachPartition() throws Exception {
-        TestLiveStore a = full("a", "");
+    @ParameterizedTest
+    @CsvSource({"1, 1", "2, 2", "4, 3"})
+    void muchDataIsScannedByAJobForEachProcessor(int processors, int jobs) throws Exception {
+        TestLiveStore a = full(new LiveStoreServer.Settings(processors, 10, 16 << 20, 16 << 20));
         SpanColumns section = FrontendKit.section(0);
         for (int spans = 0; spans < 100_000; spans += section.spanCount) {
             a.add(1, FrontendKit.id(0), section);
         }
         sharedBy(a);
-        assertThat(kit.metricsJobs()).isEqualTo(PARTITIONS);
+        assertThat(kit.metricsJobs()).isEqualTo(jobs);
         assertThat(a.openViews).hasValue(0);
     }
 
@@ -111,11 +121,7 @@ final class SharedJobsTest extends LiveStoresFixture {
 
     @Test
     void anAnswerThatFitsNoMessageComesByPartition() throws Exception {
-        TestLiveStore a =
-                new TestLiveStore("a", "", new LiveStoreServer.Settings(4, 10, 16 << 20, 50_000));
-        stores.add(a);
-        IntStream.range(0, FrontendKit.BLOCKS).forEach(b -> add(a, b));
-        sharedBy(a);
+        sharedBy(full(new LiveStoreServer.Settings(4, 10, 16 << 20, 50_000)));
         assertThat(kit.searchText("{ }", FrontendKit.TRACES)).hasLineCount(FrontendKit.TRACES);
     }
 

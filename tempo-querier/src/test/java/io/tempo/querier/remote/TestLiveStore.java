@@ -52,6 +52,7 @@ final class TestLiveStore implements RecentPartitions, AutoCloseable {
                 new LiveStoreServer(
                         new PartitionReader(
                                 this,
+                                settings.concurrency(),
                                 true,
                                 FrontendKit.CLOCK,
                                 new TableMemory(1 << 28, () -> 0),
@@ -136,6 +137,11 @@ final class TestLiveStore implements RecentPartitions, AutoCloseable {
                     }
                 },
                 lag);
+    }
+
+    @Override
+    public int partitionCount() {
+        return partitions.size();
     }
 
     /** Goes without a word, as a crash would: connections break. */

@@ -1,0 +1,32 @@
+package io.tempo.querier;
+
+/**
+ * How many partitions may share a job that scans them. Every job costs messages and a merge of its
+ * answer in three processes, so there should be no more than keep a live-store's processors busy.
+ */
+final class ScanShare {
+
+    /** A scan of some milliseconds, which further processors would not shorten. */
+    private static final long SMALL_BYTES = 8_000_000;
+
+    /** About a row group of a block. Other queries wait for a job, so none is much larger. */
+    private static final long MAX_BYTES = 64_000_000;
+
+    private ScanShare() {}
+
+    /**
+     * The most partitions in one job; at least 1.
+     *
+     * @param asked partitions of a job
+     * @param bytes what it has to scan in all of them
+     * @param owned partitions that the live-store has
+     * @param processors jobs that it does at a time
+     */
+    static int partitions(int asked, long bytes, int owned, int processors) {
+        if (bytes <= SMALL_BYTES) {
+            return asked;
+        }
+        long fitting = asked * MAX_BYTES / bytes;
+        return Math.clamp(Math.min(fitting, Math.ceilDiv(owned, processors)), 1, asked);
+    }
+}
