@@ -295,7 +295,7 @@ final class BlockTraceTable implements TraceTable {
             case TRACE_DURATION -> numbers(schema.traceDuration, traceCount());
             case SPAN_ID -> ids(schema.spanId, spanCount());
             case SPAN_PARENT_ID -> ids(schema.spanParentId, spanCount());
-            case SPAN_START -> numbers(schema.spanStart, spanCount());
+            case SPAN_START -> rows.spanStarts();
             case SPAN_DURATION -> numbers(schema.spanDuration, spanCount());
             case SPAN_KIND -> numbers(schema.spanKind, spanCount());
             case SPAN_STATUS -> numbers(schema.spanStatusCode, spanCount());

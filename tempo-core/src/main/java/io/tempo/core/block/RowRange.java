@@ -14,7 +14,8 @@ import java.util.Arrays;
 
 /**
  * Some rows (traces) of one row group, and how to get at their leaves. Nothing is kept but {@link
- * #structure}, that of a whole row group beyond this object. Not thread-safe.
+ * #structure}; that of a whole row group, and its {@link #spanStarts}, stay in the file's cache. Not
+ * thread-safe.
  */
 final class RowRange {
 
@@ -256,12 +257,17 @@ final class RowRange {
         if (structure == null && whole) {
             structure = file.kept(Kind.STRUCTURE, rowGroup, Structure.class);
         }
-        return structure != null ? structure : structure(read(schema.spanStart));
+        // Every span has a kind, and no other leaf with these levels is much smaller.
+        return structure != null ? structure : structure(schema.spanKind, read(schema.spanKind));
     }
 
     /** Likewise, from the decoded leaf of the spans' start times. */
     Structure structure(LeafData spanStart) throws IOException {
-        structure = structure(schema.spanStart, spanStart);
+        return structure(schema.spanStart, spanStart);
+    }
+
+    private Structure structure(int leaf, LeafData data) throws IOException {
+        structure = fromLevels(leaf, data);
         if (whole) {
             file.keep(Kind.STRUCTURE, rowGroup, structure, structure.memoryBytes());
         }
@@ -269,7 +275,7 @@ final class RowRange {
     }
 
     /** Reads it from the levels of a leaf that every span has a value of. */
-    private Structure structure(int leaf, LeafData data) throws IOException {
+    private Structure fromLevels(int leaf, LeafData data) throws IOException {
         byte[] repetition = data.repetition();
         byte[] definition = data.definition();
         int entries = data.entries();
@@ -320,6 +326,21 @@ final class RowRange {
         resourceSpanStart[resource] = span;
         scopeSpanStart[scope] = span;
         return new Structure(traceSpanStart, resourceSpanStart, scopeSpanStart);
+    }
+
+    /**
+     * Start times of the spans, which nobody may change. Those of a whole row group are kept: every
+     * metrics query needs them, and they take longer to decode than all else that most of them read.
+     */
+    long[] spanStarts() throws IOException {
+        long[] starts = whole ? file.kept(Kind.START_TIMES, rowGroup, long[].class) : null;
+        if (starts == null) {
+            starts = readRequired(schema.spanStart, structure().spanCount()).numbers();
+            if (whole) {
+                file.keep(Kind.START_TIMES, rowGroup, starts, (long) Long.BYTES * starts.length);
+            }
+        }
+        return starts;
     }
 
     /** Trace ids of the rows, two numbers each: high, low. */

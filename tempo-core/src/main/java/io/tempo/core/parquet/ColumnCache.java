@@ -26,6 +26,7 @@ public final class ColumnCache {
         COLUMN_INDEX("parquet-column-idx"),
         BLOOM_HEADER("parquet-bloom-header"),
         STRUCTURE("parquet-structure"),
+        START_TIMES("parquet-start-times"),
         TRACE_IDS("parquet-trace-ids"),
         FILE("parquet-file");
 

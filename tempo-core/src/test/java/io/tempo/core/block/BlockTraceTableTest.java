@@ -6,6 +6,7 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
+import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
@@ -103,6 +105,26 @@ class BlockTraceTableTest {
         long dictionaries = table.bytesRead();
         table.attribute(AttributeScope.SPAN, "http.url");
         assertThat(table.bytesRead()).isGreaterThan(dictionaries);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"vParquet4", "vParquet5"})
+    void startTimesOfARowGroupAreReadOnce(String version) throws IOException {
+        BlockReader reader = BlockReaderTest.open(MemoryBlock.golden(version));
+        TraceTable first = reader.table(0);
+        int[] traceStart = first.traceSpanStart();
+        long structureBytes = first.bytesRead();
+        long[] ofOneTrace = first.traceAlone(1).numbers(NumberField.SPAN_START);
+
+        TraceTable second = reader.table(0);
+        long[] starts = second.numbers(NumberField.SPAN_START);
+        assertThat(second.bytesRead()).isGreaterThan(structureBytes);
+        assertThat(Arrays.copyOfRange(starts, traceStart[1], traceStart[2])).isEqualTo(ofOneTrace);
+
+        TraceTable third = reader.table(0);
+        assertThat(third.numbers(NumberField.SPAN_START)).isEqualTo(starts);
+        assertThat(third.bytesRead()).isZero();
+        assertThat(third.traceAlone(1).numbers(NumberField.SPAN_START)).isEqualTo(ofOneTrace);
     }
 
     private static byte[] utf8(String text) {
