@@ -7,6 +7,8 @@ import java.util.Arrays;
 /** Collects the strings of a chunk, page by page. */
 final class StringsBuilder {
 
+    private static final int MAX_GROWTH = 8;
+
     private byte[] bytes;
     private int[] offsets;
     private int size;
@@ -38,8 +40,13 @@ final class StringsBuilder {
             if (needed > Integer.MAX_VALUE - 16) {
                 throw new MalformedException("the strings of a column chunk exceed 2 GiB");
             }
-            long wanted =
-                    Math.max(needed + needed / 8, Math.min(forAll(needed, count), 8 * needed));
+            // In steps, since a page may lie about what follows; the last one ends at the full
+            // size, so that little is copied.
+            long wanted = forAll(needed, count);
+            while (wanted > MAX_GROWTH * needed) {
+                wanted /= MAX_GROWTH;
+            }
+            wanted = Math.max(wanted, needed + needed / 8);
             bytes = Arrays.copyOf(bytes, (int) Math.min(wanted, Integer.MAX_VALUE - 16));
         }
     }

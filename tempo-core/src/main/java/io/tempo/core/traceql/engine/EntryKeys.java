@@ -13,8 +13,8 @@ import java.util.Arrays;
  * elements is the text {@code nil}, and what no query sees into is nil.
  *
  * <p>Open addressing over hashes; texts are compared where they lie, and nothing is allocated per
- * value. Where a list of texts is shorter than the rows that use it, as that of a dictionary, each
- * of them is hashed once. Where of 4096 rows, taken evenly, all have different texts, as ids do,
+ * value. Small numbers and the texts of a dictionary are hashed once each, see {@link DirectKeys}.
+ * Where of 4096 rows, taken evenly, all have different texts, as ids do,
  * each row has a key of its own: a text that one in 200 rows has is taken for such with a
  * probability below 1 in 20 million. For one thread.
  */
@@ -42,10 +42,7 @@ public final class EntryKeys {
     /** Low half: key, 0 = free. High half: hash. */
     private long[] table = new long[MIN_CAPACITY];
 
-    /** Keys of texts by id, 0 where not asked for yet; used where {@link #byId}. */
-    private int[] textKeys = new int[0];
-
-    private boolean byId;
+    private final DirectKeys direct = new DirectKeys();
 
     /** Whether each row has a key of its own. */
     private boolean byRow;
@@ -57,12 +54,10 @@ public final class EntryKeys {
     public void begin(AttributeEntries attribute) {
         clear();
         entries = attribute;
-        int texts = attribute.strings().size();
-        byId = texts < attribute.count();
-        if (byId && textKeys.length < texts) {
-            textKeys = new int[Math.max(texts, 2 * textKeys.length)];
+        byRow = attribute.strings().size() >= attribute.count() && isVaried();
+        if (!byRow) {
+            direct.begin(attribute);
         }
-        byRow = !byId && isVaried();
     }
 
     /** Whether of some rows, taken evenly, all have texts, and different ones. */
@@ -85,9 +80,7 @@ public final class EntryKeys {
 
     private void clear() {
         byRow = false;
-        if (byId) {
-            Arrays.fill(textKeys, 0, entries.strings().size(), 0);
-        }
+        direct.end();
         if (size < table.length / 16) {
             int mask = table.length - 1;
             for (int key = 1; key < size; key++) {
@@ -117,27 +110,40 @@ public final class EntryKeys {
             }
             return;
         }
-        byte[] rowTypes = entries.types();
-        boolean texts = !byId;
-        for (int i = 0; texts && i < count; i++) {
-            texts = rowTypes[rows[i]] == ValueType.STRING;
-        }
-        if (texts) {
-            loadTexts(rows, count, keys);
-            return;
-        }
-        long[] rowValues = entries.values();
-        for (int i = 0; i < count; i++) {
-            int row = rows[i];
-            int known =
-                    byId && rowTypes[row] == ValueType.STRING ? textKeys[(int) rowValues[row]] : 0;
-            if (known != 0) {
-                keys[i] = known;
-                continue;
+        if (direct.isOn()) {
+            for (int i = direct.load(rows, 0, count, keys);
+                    i < count;
+                    i = direct.load(rows, i + 1, count, keys)) {
+                keys[i] = lookUp(rows[i]);
+                direct.put(rows[i], keys[i]);
             }
-            resolve(rowTypes[row], rowValues[row]);
-            keys[i] = type == Type.STRING ? textKey((int) bits) : key(numberHash());
+        } else if (areAll(ValueType.STRING, rows, count)) {
+            loadTexts(rows, count, keys);
+        } else {
+            for (int i = 0; i < count; i++) {
+                keys[i] = lookUp(rows[i]);
+            }
         }
+    }
+
+    private boolean areAll(byte valueType, int[] rows, int count) {
+        byte[] rowTypes = entries.types();
+        for (int i = 0; i < count; i++) {
+            if (rowTypes[rows[i]] != valueType) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private int lookUp(int row) {
+        resolve(entries.types()[row], entries.values()[row]);
+        if (type != Type.STRING) {
+            return key(SeededHash.of(bits, type));
+        }
+        ByteStrings strings = entries.strings();
+        int id = (int) bits;
+        return key(SeededHash.of(strings.bytes(), strings.offset(id), strings.length(id)));
     }
 
     /**
@@ -175,22 +181,6 @@ public final class EntryKeys {
         if (Type.isArray(type) || type == Type.OPAQUE) {
             bits = 0;
         }
-    }
-
-    private int numberHash() {
-        return SeededHash.of(bits, type);
-    }
-
-    private int textKey(int id) {
-        ByteStrings strings = entries.strings();
-        if (byId && textKeys[id] != 0) {
-            return textKeys[id];
-        }
-        int key = key(SeededHash.of(strings.bytes(), strings.offset(id), strings.length(id)));
-        if (byId) {
-            textKeys[id] = key;
-        }
-        return key;
     }
 
     /** The key of the resolved value. */

@@ -183,9 +183,9 @@ public abstract class SpanKeys {
         @Override
         public void load(int[] spans, int count, int[] keys) {
             for (int i = 0; i < count; i++) {
-                int owner = owners == null ? spans[i] : owners[spans[i]];
-                keys[i] = values.number(type, numbers[owner]);
+                keys[i] = owners == null ? spans[i] : owners[spans[i]];
             }
+            values.numbers(type, numbers, keys, count);
         }
 
         @Override

@@ -13,6 +13,9 @@ final class ValueKeys {
 
     private static final Value ARRAY = Value.ofText("nil");
 
+    /** Above all status codes of HTTP. */
+    private static final int SMALL = 600;
+
     /** Type and bits by key; of a string, the bits are its id in the texts. */
     private byte[] types = new byte[16];
 
@@ -23,7 +26,7 @@ final class ValueKeys {
     private int[] table = new int[32];
 
     /** Keys of small numbers, without hashing. */
-    private final int[] small = new int[256];
+    private final int[] small = new int[SMALL];
 
     private ByteDictionary texts;
 
@@ -43,6 +46,19 @@ final class ValueKeys {
             texts = new ByteDictionary();
         }
         return texts.intern(bytes, offset, length);
+    }
+
+    /**
+     * Gives the keys of numbers of one type.
+     *
+     * @param rows which of the numbers; overwritten by their keys
+     */
+    void numbers(byte type, long[] numbers, int[] rows, int count) {
+        for (int i = 0; i < count; i++) {
+            long number = numbers[rows[i]];
+            int key = number >= 0 && number < small.length ? small[(int) number] : 0;
+            rows[i] = key != 0 && types[key] == type ? key : number(type, number);
+        }
     }
 
     /** The key of a value that is no string. */

@@ -248,13 +248,8 @@ final class ComparedRun {
 
     /** The keys of the next entries, as many as a batch has, without those that do not count. */
     private int loadKeys(int from, AttributeEntries entries, Places places) {
-        int[] owners = entries.owners();
         int to = Math.min(entries.count(), from + batch.length);
-        int n = 0;
-        for (int e = from; e < to; e++) {
-            batch[n] = e;
-            n += places.isEmpty(owners[e]) ? 0 : 1;
-        }
+        int n = places.listCounting(entries.owners(), from, to, batch);
         entryKeys.load(batch, n, keys);
         return n;
     }

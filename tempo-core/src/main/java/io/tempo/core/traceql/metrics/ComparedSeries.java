@@ -43,7 +43,7 @@ final class ComparedSeries extends UnitSeries {
     private final int intervals;
 
     /** By canonical name. */
-    private final Map<String, Occurrences> attributes = new TreeMap<>();
+    private final Map<String, Occurrences> attributes = new HashMap<>();
 
     /** The counts of one value on their way in or out. */
     private final SparseRow scratch;
@@ -218,7 +218,8 @@ final class ComparedSeries extends UnitSeries {
     @Override
     List<PointSeries> finish() {
         List<PointSeries> series = new ArrayList<>();
-        attributes.forEach(
+        Map<String, Occurrences> sorted = new TreeMap<>(attributes);
+        sorted.forEach(
                 (name, occurrences) -> {
                     for (int group = BASELINE; group <= SELECTION; group++) {
                         int from = group * intervals;

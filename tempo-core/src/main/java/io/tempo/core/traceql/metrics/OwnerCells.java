@@ -65,8 +65,13 @@ record OwnerCells(int[] start, int[] cells, double[] weights) implements Places 
     }
 
     @Override
-    public boolean isEmpty(int owner) {
-        return start[owner] == start[owner + 1];
+    public int listCounting(int[] owners, int from, int to, int[] rows) {
+        int count = 0;
+        for (int row = from; row < to; row++) {
+            rows[count] = row;
+            count += start[owners[row]] == start[owners[row] + 1] ? 0 : 1;
+        }
+        return count;
     }
 
     @Override

@@ -3,7 +3,14 @@ package io.tempo.core.traceql.metrics;
 /** Where the spans of each owner of attributes count, and how much. */
 sealed interface Places permits OwnerCells, SpanCells {
 
-    boolean isEmpty(int owner);
+    /**
+     * Lists those of the rows {@code [from, to)} whose owners have spans that count.
+     *
+     * @param owners by row
+     * @param rows where they go
+     * @return how many they are
+     */
+    int listCounting(int[] owners, int from, int to, int[] rows);
 
     /** Adds an owner's spans to each of their cells, as {@link ComparedSpans#cells} has them. */
     void addTo(double[] cells, int owner);

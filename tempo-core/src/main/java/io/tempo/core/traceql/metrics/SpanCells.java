@@ -27,8 +27,13 @@ record SpanCells(int[] cells, double[] weights) implements Places {
     }
 
     @Override
-    public boolean isEmpty(int span) {
-        return cells[span] < 0;
+    public int listCounting(int[] owners, int from, int to, int[] rows) {
+        int count = 0;
+        for (int row = from; row < to; row++) {
+            rows[count] = row;
+            count += ~cells[owners[row]] >>> 31; // 1 unless negative, without a branch
+        }
+        return count;
     }
 
     @Override

@@ -6,6 +6,9 @@ import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.model.ValueType;
 
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.HashMap;
@@ -122,6 +125,30 @@ class EntryKeysTest {
                 half.merge(Value.ofText(part.strings().text(i)), 1, Integer::sum);
             }
             assertThat(counts(part)).isEqualTo(half);
+        }
+    }
+
+    /** One attribute after another: what is remembered of one must not count for the next. */
+    @Property(tries = 200)
+    void numbersAreCountedWhetherTheyAreCloseOrFarApart(@ForAll long seed) {
+        Random random = new Random(seed);
+        long[] bases = {0, -3, 200, Long.MIN_VALUE, Long.MAX_VALUE - 2, random.nextLong()};
+        for (int attribute = 0; attribute < 4; attribute++) {
+            int count = 1 + random.nextInt(300);
+            long base = bases[random.nextInt(bases.length)];
+            int spread = 1 << random.nextInt(14);
+            byte[] types = new byte[count];
+            long[] values = new long[count];
+            Map<Value, Integer> expected = new HashMap<>();
+            for (int row = 0; row < count; row++) {
+                boolean text = random.nextInt(10) == 0;
+                types[row] = text ? ValueType.STRING : ValueType.INT;
+                values[row] = text ? random.nextInt(3) : base + random.nextInt(spread);
+                Value value = text ? Value.ofText("same") : Value.of(Type.INT, values[row]);
+                expected.merge(value, 1, Integer::sum);
+            }
+            assertThat(counts(of(types, values, ByteStrings.of("same", "same", "same"))))
+                    .isEqualTo(expected);
         }
     }
 
