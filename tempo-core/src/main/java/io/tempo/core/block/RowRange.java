@@ -14,8 +14,8 @@ import java.util.Arrays;
 
 /**
  * Some rows (traces) of one row group, and how to get at their leaves. Nothing is kept but {@link
- * #structure}; that of a whole row group, and its {@link #spanStarts}, stay in the file's cache. Not
- * thread-safe.
+ * #structure}; that of a whole row group, and its {@link #spanStarts}, stay in the file's cache.
+ * Not thread-safe.
  */
 final class RowRange {
 
@@ -330,7 +330,7 @@ final class RowRange {
 
     /**
      * Start times of the spans, which nobody may change. Those of a whole row group are kept: every
-     * metrics query needs them, and they take longer to decode than all else that most of them read.
+     * metrics query needs them, and in merged blocks they are slow to decode.
      */
     long[] spanStarts() throws IOException {
         long[] starts = whole ? file.kept(Kind.START_TIMES, rowGroup, long[].class) : null;

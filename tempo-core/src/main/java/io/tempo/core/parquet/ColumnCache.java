@@ -12,7 +12,8 @@ import java.util.concurrent.atomic.LongAdder;
  * Decoded parts of the files that a process has open, within a number of bytes for all of them;
  * those used most stay. Queries need these parts again and again, and they cost more to decode than
  * what a query reads besides: a trace read by its id needs the whole dictionary of a chunk for a
- * few values, and every search needs to know which spans belong to which trace.
+ * few values, every search needs to know which spans belong to which trace, and every metrics query
+ * when they start.
  *
  * <p>What is kept is immutable and belongs to one opened file, by identity: a file that is opened
  * anew begins without. Thread-safe.

@@ -27,7 +27,8 @@ import java.util.function.Predicate;
 /**
  * The jobs of one query on their way: handed out in order to queriers that ask for them, done again
  * where that may help, and their results merged by the thread that waits for the answer. A job that
- * partitions share is done again as one for each, so that none suffers from the trouble of another.
+ * partitions share is done again as one for each, so that none suffers from the trouble of another;
+ * if it is only too large, as so many as its live-store asks for.
  *
  * <p>The lock guards the fields; the queue is only called without it. Thread-safe; {@link #await}
  * is for one thread.

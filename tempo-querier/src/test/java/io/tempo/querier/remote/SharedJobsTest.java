@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.jobs.JobDone;
+import io.tempo.core.jobs.JobFailed;
+import io.tempo.core.jobs.JobFailureKind;
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.job.Answer;
@@ -133,6 +135,12 @@ final class SharedJobsTest extends LiveStoresFixture {
         assertThat(AnswerCodec.decode(older, jobOn(3)).work()).isEqualTo(JobWork.NONE);
         assertThatThrownBy(() -> AnswerCodec.decode(older, jobOn(3, 4)))
                 .isInstanceOf(SplitJobException.class);
+    }
+
+    @Test
+    void anOlderVersionsSplitAsksForAJobForEachPartition() {
+        JobFailed older = JobFailed.newBuilder().setKind(JobFailureKind.SPLIT).build();
+        assertThat(AnswerCodec.split(older).partitionsPerJob()).isOne();
     }
 
     private static Job jobOn(Integer... partitions) {
