@@ -14,7 +14,7 @@ import java.util.Arrays;
 
 /**
  * Some rows (traces) of one row group, and how to get at their leaves. Nothing is kept but {@link
- * #structure}; that of a whole row group, and its {@link #spanStarts}, stay in the file's cache.
+ * #structure}; that of a whole row group, and some {@link #spanStarts}, stay in the file's cache.
  * Not thread-safe.
  */
 final class RowRange {
@@ -329,15 +329,19 @@ final class RowRange {
     }
 
     /**
-     * Start times of the spans, which nobody may change. Those of a whole row group are kept: every
-     * metrics query needs them, and in merged blocks they are slow to decode.
+     * Start times of the spans, which nobody may change. Every metrics query needs them, so those
+     * of a whole row group are kept if they are stored as plain numbers, as in merged blocks: these
+     * take three times as long to decode as differences.
      */
     long[] spanStarts() throws IOException {
-        long[] starts = whole ? file.kept(Kind.START_TIMES, rowGroup, long[].class) : null;
+        int spans = structure().spanCount();
+        long bytes = (long) Long.BYTES * spans;
+        boolean cached = whole && file.uncompressedBytes(rowGroup, schema.spanStart) >= bytes;
+        long[] starts = cached ? file.kept(Kind.START_TIMES, rowGroup, long[].class) : null;
         if (starts == null) {
-            starts = readRequired(schema.spanStart, structure().spanCount()).numbers();
-            if (whole) {
-                file.keep(Kind.START_TIMES, rowGroup, starts, (long) Long.BYTES * starts.length);
+            starts = readRequired(schema.spanStart, spans).numbers();
+            if (cached) {
+                file.keep(Kind.START_TIMES, rowGroup, starts, bytes);
             }
         }
         return starts;

@@ -162,6 +162,11 @@ public final class ParquetFile {
                 : levels + 8L * values(rowGroup, leaf);
     }
 
+    /** Bytes of a chunk's pages once they are decompressed; reads nothing. */
+    public long uncompressedBytes(int rowGroup, int leaf) {
+        return chunk(rowGroup, leaf).uncompressed();
+    }
+
     /** Bytes that a chunk takes in the file. */
     public long storedBytes(int rowGroup, int leaf) {
         return chunk(rowGroup, leaf).length();

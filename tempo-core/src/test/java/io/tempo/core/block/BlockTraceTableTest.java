@@ -14,15 +14,21 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.TableContents;
+import io.tempo.core.testing.TestSpans;
+import io.tempo.core.testing.WorkedFixture;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
 
 /** Searches of a block see what reading it back gives. */
 class BlockTraceTableTest {
@@ -107,24 +113,46 @@ class BlockTraceTableTest {
         assertThat(table.bytesRead()).isGreaterThan(dictionaries);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"vParquet4", "vParquet5"})
-    void startTimesOfARowGroupAreReadOnce(String version) throws IOException {
-        BlockReader reader = BlockReaderTest.open(MemoryBlock.golden(version));
+    @Test
+    void startTimesThatJumpFromTraceToTraceAreReadOnce() throws IOException {
+        BlockReader reader = blockOfTracesWithin(Duration.ofHours(1));
         TraceTable first = reader.table(0);
         int[] traceStart = first.traceSpanStart();
-        long structureBytes = first.bytesRead();
         long[] ofOneTrace = first.traceAlone(1).numbers(NumberField.SPAN_START);
 
         TraceTable second = reader.table(0);
         long[] starts = second.numbers(NumberField.SPAN_START);
-        assertThat(second.bytesRead()).isGreaterThan(structureBytes);
+        assertThat(second.bytesRead()).isPositive();
         assertThat(Arrays.copyOfRange(starts, traceStart[1], traceStart[2])).isEqualTo(ofOneTrace);
 
         TraceTable third = reader.table(0);
         assertThat(third.numbers(NumberField.SPAN_START)).isEqualTo(starts);
         assertThat(third.bytesRead()).isZero();
         assertThat(third.traceAlone(1).numbers(NumberField.SPAN_START)).isEqualTo(ofOneTrace);
+    }
+
+    @Test
+    void startTimesThatAreStoredAsDifferencesAreNotCached() throws IOException {
+        BlockReader reader = blockOfTracesWithin(Duration.ofMillis(1));
+        reader.table(0).numbers(NumberField.SPAN_START);
+        TraceTable again = reader.table(0);
+        again.numbers(NumberField.SPAN_START);
+        assertThat(again.bytesRead()).isPositive();
+    }
+
+    private static BlockReader blockOfTracesWithin(Duration time) throws IOException {
+        Random random = new Random(1);
+        TestSpans spans = new TestSpans();
+        spans.service("shop");
+        for (int trace = 1; trace <= 100; trace++) {
+            long start = WorkedFixture.T0 + random.nextLong(time.toNanos());
+            for (int span = 1; span <= 20; span++) {
+                spans.begin(trace, span, 0).time(start + random.nextInt(1_000_000), 1).end();
+            }
+        }
+        MemoryBlock block = new MemoryBlock();
+        BlockSpec spec = BlockSpec.of(new UUID(1, 2), "t", BlockVersion.VPARQUET5);
+        return BlockReader.open(BlockWriter.write(spans.columns(), spec, block), block);
     }
 
     private static byte[] utf8(String text) {
