@@ -14,9 +14,9 @@ import java.util.Arrays;
  *
  * <p>Open addressing over hashes; texts are compared where they lie, and nothing is allocated per
  * value. Small numbers and the texts of a dictionary are hashed once each, see {@link DirectKeys}.
- * Where of 4096 rows, taken evenly, all have different texts, as ids do,
- * each row has a key of its own: a text that one in 200 rows has is taken for such with a
- * probability below 1 in 20 million. For one thread.
+ * Where of 4096 rows, taken evenly, all have different texts, as ids do, each row has a key of its
+ * own: a text that one in 200 rows has is taken for such with a probability below 1 in 20 million.
+ * For one thread.
  */
 public final class EntryKeys {
 
