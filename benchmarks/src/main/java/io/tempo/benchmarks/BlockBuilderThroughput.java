@@ -9,14 +9,15 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
+import io.tempo.core.load.LoadShape;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.otlp.LoadShape;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.LocalObjectStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -80,7 +81,7 @@ public final class BlockBuilderThroughput {
     }
 
     private static Config config(String address, String topic, int partitions) {
-        return Config.fromYaml(
+        return ConfigLoader.fromYaml(
                 """
                 ingest:
                   kafka:

@@ -4,6 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
 import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.MemoryBudget;
@@ -47,7 +48,7 @@ public final class DistributorThroughput {
 
     public static void main(String[] arguments) throws Exception {
         Config config =
-                Config.fromYaml(
+                ConfigLoader.fromYaml(
                         """
                         ingest:
                           kafka:

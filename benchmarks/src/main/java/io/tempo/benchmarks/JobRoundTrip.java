@@ -8,17 +8,18 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.server.MemoryBudget;
-import io.tempo.core.storage.BlockList;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.Querier;
+import io.tempo.querier.api.QueryApi;
+import io.tempo.querier.api.QueryLimits;
 import io.tempo.querier.frontend.FrontendMetrics;
 import io.tempo.querier.frontend.JobQueue;
 import io.tempo.querier.frontend.LocalWorkers;
-import io.tempo.querier.frontend.QueryApi;
 import io.tempo.querier.frontend.QueryFrontend;
-import io.tempo.querier.frontend.QueryLimits;
 import io.tempo.querier.frontend.RecentSource;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
@@ -153,7 +154,7 @@ final class JobRoundTrip {
         Server server = serve(queue, metas);
         List<FrontendPullers> pullers = new ArrayList<>();
         Config config =
-                Config.fromYaml(
+                ConfigLoader.fromYaml(
                         "querier: {frontend_worker: {frontend_address: \"127.0.0.1:%d\"}}"
                                 .formatted(server.activeLocalPort()));
         for (int i = 0; i < queriers; i++) {
@@ -181,7 +182,7 @@ final class JobRoundTrip {
     }
 
     private static Server serve(JobQueue queue, List<BlockMeta> metas) {
-        Config config = Config.fromYaml("{}");
+        Config config = ConfigLoader.fromYaml("{}");
         BlockList blocks = new BlockList(Clock.systemUTC());
         metas.forEach(meta -> blocks.add(StoredBlocks.TENANT, meta));
         QueryFrontend frontend =

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.LiveStoreStatus;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.recent.BlockPart;
@@ -49,7 +50,7 @@ public final class LiveStoreReplay {
 
     public static void main(String[] arguments) throws Exception {
         Config config =
-                Config.fromYaml(
+                ConfigLoader.fromYaml(
                         """
                         ingest:
                           kafka:

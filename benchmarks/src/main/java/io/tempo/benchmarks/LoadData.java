@@ -9,7 +9,7 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.DedicatedColumnChoice;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
-import io.tempo.core.otlp.LoadShape;
+import io.tempo.core.load.LoadShape;
 import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;

@@ -3,7 +3,7 @@ package io.tempo.benchmarks;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
-import io.tempo.core.otlp.LoadShape;
+import io.tempo.core.load.LoadShape;
 
 import java.io.IOException;
 import java.net.URI;

@@ -1,6 +1,6 @@
 package io.tempo.benchmarks;
 
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,15 +3,15 @@ package io.tempo.benchmarks;
 import com.sun.management.OperatingSystemMXBean;
 
 import io.tempo.core.block.BlockLineage;
-import io.tempo.core.block.BlockMerger;
-import io.tempo.core.block.BlockMerger.Merged;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
+import io.tempo.core.block.merge.BlockMerger;
+import io.tempo.core.block.merge.BlockMerger.Merged;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.io.OutputStream;

@@ -8,6 +8,7 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
@@ -116,7 +117,7 @@ public final class MetricsGeneratorCost {
         int rounds = Math.toIntExact(Math.ceilDiv(SPANS, spans));
         spans *= rounds;
         Config config =
-                Config.fromYaml(
+                ConfigLoader.fromYaml(
                         """
                         metrics_generator: {metrics_ingestion_time_range_slack: 100000h}
                         overrides:

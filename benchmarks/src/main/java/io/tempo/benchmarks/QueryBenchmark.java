@@ -4,7 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

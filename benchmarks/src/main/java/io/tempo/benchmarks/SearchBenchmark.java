@@ -5,9 +5,9 @@ import io.tempo.core.block.BlockVersion;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.search.SearchExecutor;
 import io.tempo.core.search.SearchRequest;
-import io.tempo.core.search.SearchStats;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;

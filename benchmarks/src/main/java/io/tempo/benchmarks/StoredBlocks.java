@@ -9,8 +9,8 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.LocalObjectStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.BufferedOutputStream;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.tempo.browser;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.ConfigLoader;
+import io.tempo.core.config.loader.ConfigLoader;
 
 import java.io.IOException;
 import java.net.URI;

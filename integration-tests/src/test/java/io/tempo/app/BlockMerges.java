@@ -1,14 +1,14 @@
 package io.tempo.app;
 
 import io.tempo.core.block.BlockLineage;
-import io.tempo.core.block.BlockMerger;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.time.Duration;

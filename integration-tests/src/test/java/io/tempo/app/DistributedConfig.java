@@ -1,7 +1,7 @@
 package io.tempo.app;
 
-import io.tempo.core.config.ConfigLoader;
-import io.tempo.core.config.LoadedConfig;
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.testing.Checkout;
 import io.tempo.core.testing.FixedPorts;
 import io.tempo.core.testing.S3TestServer;

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.ConfigLoader;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.s3.S3ObjectStore;
 import io.tempo.core.testing.ChildJvm;

@@ -2,7 +2,7 @@ package io.tempo.app;
 
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.ConfigLoader;
+import io.tempo.core.config.loader.ConfigLoader;
 
 import java.io.IOException;
 import java.net.URI;

@@ -2,7 +2,7 @@ package io.tempo.app;
 
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.LoadedConfig;
+import io.tempo.core.config.loader.LoadedConfig;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

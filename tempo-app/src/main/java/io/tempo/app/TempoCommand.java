@@ -6,10 +6,10 @@ import io.tempo.app.loadgen.LoadGenCommand;
 import io.tempo.app.process.TempoProcess;
 import io.tempo.app.query.QueryCommand;
 import io.tempo.app.redact.RedactCommand;
-import io.tempo.core.config.ConfigException;
-import io.tempo.core.config.ConfigLoader;
-import io.tempo.core.config.ConfigProblem;
-import io.tempo.core.config.LoadedConfig;
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.config.schema.ConfigException;
+import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.server.BuildInfo;
 
 import picocli.CommandLine;

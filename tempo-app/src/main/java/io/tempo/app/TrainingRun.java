@@ -2,8 +2,8 @@ package io.tempo.app;
 
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.ConfigException;
-import io.tempo.core.config.ConfigLoader;
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.schema.ConfigException;
 
 import java.util.ArrayList;
 import java.util.Arrays;

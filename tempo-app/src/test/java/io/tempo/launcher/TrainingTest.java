@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.app.loadgen.LoadGenCommand;
 import io.tempo.app.process.TempoProcess;
-import io.tempo.core.config.ConfigLoader;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FixedPorts;
 

@@ -8,9 +8,9 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

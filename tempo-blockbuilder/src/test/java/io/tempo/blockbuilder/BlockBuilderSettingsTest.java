@@ -3,7 +3,7 @@ package io.tempo.blockbuilder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.SectionSize;
 
 import org.junit.jupiter.api.Test;
@@ -15,7 +15,7 @@ class BlockBuilderSettingsTest {
 
     private static BlockBuilderSettings settings(String blockBuilder) {
         return BlockBuilderSettings.of(
-                Config.fromYaml(
+                ConfigLoader.fromYaml(
                         "ingest: {kafka: {topic: spans}}\nblock_builder: {" + blockBuilder + "}"));
     }
 
@@ -68,7 +68,7 @@ class BlockBuilderSettingsTest {
 
     @Test
     void aTopicIsNeeded() {
-        assertThatThrownBy(() -> BlockBuilderSettings.of(Config.defaults()))
+        assertThatThrownBy(() -> BlockBuilderSettings.of(ConfigLoader.defaults()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("ingest.kafka.topic");
     }

@@ -13,12 +13,13 @@ import io.tempo.blockbuilder.StoredSpans.BlockKey;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SectionSize;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.TraceGroups;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.s3.S3ObjectStore;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MutableClock;
@@ -116,7 +117,7 @@ class BlockBuilderTest {
     void blocksGoToABucket() throws Exception {
         S3TestServer server = S3TestServer.shared();
         Config storage =
-                Config.fromYaml(
+                ConfigLoader.fromYaml(
                         "storage: {trace: {backend: s3, s3: "
                                 + S3TestServer.yaml(server.port(), server.newBucket())
                                 + "}}");

@@ -11,8 +11,8 @@ import io.tempo.core.ingest.kafka.KafkaClients;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SectionSize;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.LocalObjectStore;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.FaultyObjectStore;
 
 import org.apache.kafka.clients.admin.Admin;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.tempo.blockbuilder.StoredSpans.BlockKey;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.BatchDamage;
 import io.tempo.core.testing.MutableClock;
 

@@ -5,7 +5,7 @@ import static io.tempo.blockbuilder.SpanLogKit.value;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.MutableClock;
 
 import org.apache.kafka.clients.admin.NewTopic;

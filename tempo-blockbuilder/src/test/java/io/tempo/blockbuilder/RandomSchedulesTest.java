@@ -6,9 +6,9 @@ import static io.tempo.blockbuilder.SpanLogKit.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.storage.BlockStore;
-import io.tempo.core.storage.MemoryObjectStore;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.FaultyObjectStore;
+import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
 import org.apache.kafka.clients.admin.NewTopic;

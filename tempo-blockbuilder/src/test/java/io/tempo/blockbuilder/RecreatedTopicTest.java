@@ -9,7 +9,7 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.tempo.blockbuilder.StoredSpans.BlockKey;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SectionCommit;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;

@@ -15,8 +15,8 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.otlp.TraceGroups;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.Traces;
 

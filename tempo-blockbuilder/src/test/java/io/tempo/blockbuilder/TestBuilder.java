@@ -3,13 +3,14 @@ package io.tempo.blockbuilder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.KafkaClients;
 import io.tempo.core.ingest.kafka.SectionSize;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.MutableClock;
 
@@ -94,7 +95,7 @@ final class TestBuilder implements AutoCloseable {
                                 + log.written.size()
                                 + "\n";
         String cycle = more.contains("cycle") ? "" : "  consume_cycle_duration: 10s\n";
-        return Config.fromYaml(
+        return ConfigLoader.fromYaml(
                 """
                 ingest:
                   kafka:

@@ -9,11 +9,11 @@ import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.RecentData;
 import io.tempo.core.recent.RecentView;
-import io.tempo.core.storage.BlockList;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.DirectoryLock;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.ThreadPools;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.livestore.Segment.CutReason;
 import io.tempo.livestore.wal.WalFile;
 

@@ -9,11 +9,11 @@ import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
-import io.tempo.core.storage.BlockList;
-import io.tempo.core.storage.BlockListPoller;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.LocalObjectStore;
-import io.tempo.core.storage.PollSettings;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockListPoller;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.testing.ChildJvm;
 import io.tempo.livestore.LiveStoreKit.SpanKey;
 

@@ -12,13 +12,13 @@ import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
+import io.tempo.core.load.LoadShape;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.otlp.LoadShape;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentView;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.Traces;
 import io.tempo.livestore.wal.WalFile;
 

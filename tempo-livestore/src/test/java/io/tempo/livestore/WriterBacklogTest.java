@@ -5,7 +5,7 @@ import static io.tempo.livestore.LiveStoreKit.TENANT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.otlp.LoadShape;
+import io.tempo.core.load.LoadShape;
 import io.tempo.core.testing.Eventually;
 import io.tempo.livestore.wal.WalFile;
 

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
@@ -50,7 +51,7 @@ class MetricsGeneratorTest {
     private void start(String yaml, String ofTenants) throws IOException {
         limits = Files.writeString(folder.resolve("limits.yaml"), ofTenants);
         Config config =
-                Config.fromYaml(
+                ConfigLoader.fromYaml(
                         """
                         overrides:
                           per_tenant_override_config: '%s'

@@ -1,7 +1,7 @@
 package io.tempo.querier;
 
 import io.tempo.core.recent.RecentPart;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;

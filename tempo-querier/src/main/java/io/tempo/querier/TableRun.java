@@ -4,7 +4,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
-import io.tempo.core.search.SearchStats;
+import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;

@@ -1,7 +1,7 @@
 package io.tempo.querier;
 
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -3,7 +3,7 @@ package io.tempo.app.blocks;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;

@@ -3,14 +3,14 @@ package io.tempo.app.blocks;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.core.block.BlockCheck;
 import io.tempo.core.block.BlockLineage;
-import io.tempo.core.block.BlockMerger;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumn;
+import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.config.BlockConfig;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.time.Duration;

@@ -7,7 +7,7 @@ import io.tempo.app.terminal.Times;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.parquet.FileSummary;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.time.ZoneId;

@@ -15,8 +15,8 @@ import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.LocalObjectStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;

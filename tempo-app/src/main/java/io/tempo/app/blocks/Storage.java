@@ -5,9 +5,9 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.StorageConfig;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.Concurrently;
-import io.tempo.core.storage.TenantBlocks;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.TenantBlocks;
 
 import java.io.IOException;
 import java.nio.file.Files;

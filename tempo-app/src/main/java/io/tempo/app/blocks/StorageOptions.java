@@ -4,13 +4,13 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.app.process.ObjectStores;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
-import io.tempo.core.config.ConfigException;
-import io.tempo.core.config.ConfigLoader;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.StorageConfig;
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;

@@ -2,8 +2,8 @@ package io.tempo.app.blocks;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.util.UUID;

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
-import io.tempo.core.config.GoDuration;
+import io.tempo.core.model.GoDuration;
 
 import java.net.ConnectException;
 import java.net.URI;

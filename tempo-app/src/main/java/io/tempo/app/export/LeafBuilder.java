@@ -1,9 +1,9 @@
 package io.tempo.app.export;
 
 import io.tempo.core.columns.ByteStrings;
-import io.tempo.core.parquet.Leaf;
 import io.tempo.core.parquet.LeafData;
-import io.tempo.core.parquet.PhysicalType;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.PhysicalType;
 
 import java.util.Arrays;
 

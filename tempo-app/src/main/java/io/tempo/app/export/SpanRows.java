@@ -3,8 +3,8 @@ package io.tempo.app.export;
 import io.tempo.core.columns.AttributeColumns;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.parquet.Leaf;
 import io.tempo.core.parquet.LeafData;
+import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.core.traceql.Status;
 

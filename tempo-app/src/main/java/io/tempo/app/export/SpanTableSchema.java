@@ -1,15 +1,15 @@
 package io.tempo.app.export;
 
-import io.tempo.core.parquet.Annotation;
 import io.tempo.core.parquet.Codec;
 import io.tempo.core.parquet.ColumnOptions;
 import io.tempo.core.parquet.Encoding;
-import io.tempo.core.parquet.GroupKind;
-import io.tempo.core.parquet.Leaf;
-import io.tempo.core.parquet.ParquetSchema;
-import io.tempo.core.parquet.PhysicalType;
-import io.tempo.core.parquet.Repetition;
-import io.tempo.core.parquet.SchemaNode;
+import io.tempo.core.parquet.schema.Annotation;
+import io.tempo.core.parquet.schema.GroupKind;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.ParquetSchema;
+import io.tempo.core.parquet.schema.PhysicalType;
+import io.tempo.core.parquet.schema.Repetition;
+import io.tempo.core.parquet.schema.SchemaNode;
 
 import java.util.List;
 

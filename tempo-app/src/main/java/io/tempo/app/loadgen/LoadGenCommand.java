@@ -1,7 +1,7 @@
 package io.tempo.app.loadgen;
 
+import io.tempo.core.load.LoadShape;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.otlp.LoadShape;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;

@@ -1,7 +1,7 @@
 package io.tempo.app.loadgen;
 
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceResponse;
-import io.tempo.core.otlp.LoadShape;
+import io.tempo.core.load.LoadShape;
 
 import java.io.IOException;
 import java.util.Arrays;

@@ -6,9 +6,9 @@ import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
 import io.tempo.core.ingest.kafka.SpanLogSurvey;
-import io.tempo.core.storage.BlockList;
-import io.tempo.core.storage.BlockListPoller;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockListPoller;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 

@@ -3,7 +3,7 @@ package io.tempo.app.process;
 import io.tempo.backend.remote.SchedulerClient;
 import io.tempo.backend.worker.BackendWorker;
 import io.tempo.core.config.Config;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 

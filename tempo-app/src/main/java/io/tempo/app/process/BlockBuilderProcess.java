@@ -1,7 +1,7 @@
 package io.tempo.app.process;
 
 import io.tempo.blockbuilder.BlockBuilder;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 

@@ -7,10 +7,10 @@ import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.backend.worker.BackendWorker;
 import io.tempo.backend.worker.BlockRewriter;
 import io.tempo.backend.worker.OthersLoad;
-import io.tempo.core.config.HostName;
-import io.tempo.core.storage.BlockList;
-import io.tempo.core.storage.BlockListPoller;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.config.schema.HostName;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockListPoller;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.time.Duration;
 

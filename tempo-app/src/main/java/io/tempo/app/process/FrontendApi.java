@@ -5,10 +5,10 @@ import io.tempo.app.ui.WebUi;
 import io.tempo.core.config.Config;
 import io.tempo.core.server.CrossOrigin;
 import io.tempo.core.server.MemoryBudget;
-import io.tempo.core.storage.BlockList;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.querier.api.QueryApi;
 import io.tempo.querier.frontend.FrontendMetrics;
 import io.tempo.querier.frontend.JobQueue;
-import io.tempo.querier.frontend.QueryApi;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.RecentSource;
 

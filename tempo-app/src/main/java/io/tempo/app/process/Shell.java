@@ -10,7 +10,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.core.metrics.Info;
 import io.tempo.core.config.Config;
-import io.tempo.core.config.LoadedConfig;
+import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.core.server.AdminRoutes;
 import io.tempo.core.server.BuildInfo;

@@ -1,7 +1,7 @@
 package io.tempo.app.process;
 
-import io.tempo.core.config.ConfigException;
-import io.tempo.core.config.LoadedConfig;
+import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.files.FileFailure;
 
 import java.util.concurrent.CompletionException;

@@ -1,6 +1,6 @@
 package io.tempo.app.process;
 
-import io.tempo.core.config.LoadedConfig;
+import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.core.server.AdminRoutes;
 

@@ -2,10 +2,10 @@ package io.tempo.app.process;
 
 import io.tempo.core.config.StorageConfig;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.storage.BlockList;
-import io.tempo.core.storage.BlockListPoller;
-import io.tempo.core.storage.BlockStore;
-import io.tempo.core.storage.PollSettings;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockListPoller;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.PollSettings;
 
 import java.io.IOException;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.tempo.app.process;
 
-import io.tempo.core.config.ConfigException;
-import io.tempo.core.config.ConfigProblem;
-import io.tempo.core.config.LoadedConfig;
+import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.config.schema.ConfigException;
+import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.server.BuildInfo;
 
 import org.slf4j.Logger;

@@ -11,7 +11,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.distributor.IngestionLimits;
 import io.tempo.livestore.TenantPolicy;
-import io.tempo.querier.frontend.QueryLimits;
+import io.tempo.querier.api.QueryLimits;
 
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tempo.app.terminal;
 
-import io.tempo.core.config.GoDuration;
-import io.tempo.core.config.PrometheusDuration;
+import io.tempo.core.config.schema.PrometheusDuration;
+import io.tempo.core.model.GoDuration;
 
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;

@@ -7,7 +7,7 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.config.UiConfig;
 import io.tempo.core.model.TenantId;
-import io.tempo.querier.frontend.QueryLimits;
+import io.tempo.querier.api.QueryLimits;
 
 import java.time.Duration;
 import java.util.function.Function;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaClass;
 
 import io.tempo.app.MainClasses;
+import io.tempo.core.config.schema.Schema;
+import io.tempo.core.config.schema.SchemaNode;
 
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,6 @@
 package io.tempo.backend.job;
 
-import io.tempo.core.block.TraceFilter;
+import io.tempo.core.block.merge.TraceFilter;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.search.MatchingTraces;
 

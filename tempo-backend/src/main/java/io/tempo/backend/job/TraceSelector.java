@@ -1,7 +1,7 @@
 package io.tempo.backend.job;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.block.TraceFilter;
+import io.tempo.core.block.merge.TraceFilter;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.TraceId;

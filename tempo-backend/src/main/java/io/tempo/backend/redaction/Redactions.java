@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.SharedState;
+import io.tempo.core.storage.lease.SharedState;
 
 import java.io.IOException;
 import java.time.Clock;

@@ -8,8 +8,8 @@ import io.tempo.backend.job.JobSource;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.BlockStore;
 import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -17,12 +17,12 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.StorageConfig;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.BlockList;
-import io.tempo.core.storage.BlockStore;
-import io.tempo.core.storage.Lease;
-import io.tempo.core.storage.LeaseLostException;
-import io.tempo.core.storage.SharedState;
 import io.tempo.core.storage.ThreadPools;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.lease.Lease;
+import io.tempo.core.storage.lease.LeaseLostException;
+import io.tempo.core.storage.lease.SharedState;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -2,9 +2,9 @@ package io.tempo.backend.scheduler;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.CompactedBlock;
 import io.tempo.core.storage.NoSuchObjectException;
-import io.tempo.core.storage.TenantBlocks;
+import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.TenantBlocks;
 
 import java.io.IOException;
 import java.time.Instant;

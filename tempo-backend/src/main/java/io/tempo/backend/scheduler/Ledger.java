@@ -2,7 +2,7 @@ package io.tempo.backend.scheduler;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
-import io.tempo.core.storage.Lease;
+import io.tempo.core.storage.lease.Lease;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -6,8 +6,8 @@ import io.tempo.backend.scheduler.BackendScheduler.Refresh;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.storage.CompactedBlock;
-import io.tempo.core.storage.TenantBlocks;
+import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.TenantBlocks;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -2,8 +2,8 @@ package io.tempo.backend.scheduler;
 
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.BlockList;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.util.function.Function;
 

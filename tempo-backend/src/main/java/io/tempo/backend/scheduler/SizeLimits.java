@@ -3,7 +3,7 @@ package io.tempo.backend.scheduler;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.CompactedBlock;
+import io.tempo.core.storage.blocks.CompactedBlock;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -3,7 +3,7 @@ package io.tempo.backend.scheduler;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.TextTable;
-import io.tempo.core.storage.TenantBlocks;
+import io.tempo.core.storage.blocks.TenantBlocks;
 
 import java.time.Duration;
 import java.time.Instant;

@@ -3,7 +3,7 @@ package io.tempo.backend.worker;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.util.ArrayList;

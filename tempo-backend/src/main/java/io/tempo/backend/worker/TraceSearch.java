@@ -3,7 +3,7 @@ package io.tempo.backend.worker;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
-import io.tempo.core.block.TraceFilter;
+import io.tempo.core.block.merge.TraceFilter;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.columns.SpanCopier;
@@ -11,7 +11,7 @@ import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;

@@ -3,8 +3,8 @@ package io.tempo.backend.worker;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.job.BlockJob;
-import io.tempo.core.block.BlockMerger;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.merge.BlockMerger;
 
 /** What is measured, under the reference's names. Thread-safe. */
 final class WorkerMetrics {

@@ -17,7 +17,7 @@ import io.tempo.backend.job.JobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.BackendSchedulerGrpc.BackendSchedulerBlockingStub;
@@ -76,7 +76,7 @@ class SchedulerClientTest {
         client =
                 SchedulerClient.open(
                         "localhost:" + server.activeLocalPort(),
-                        Config.defaults().backendSchedulerClient().grpcClientConfig());
+                        ConfigLoader.defaults().backendSchedulerClient().grpcClientConfig());
     }
 
     @AfterEach

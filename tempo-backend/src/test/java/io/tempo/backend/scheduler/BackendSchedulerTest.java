@@ -7,7 +7,7 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.JobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import org.junit.jupiter.api.Test;
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.storage.BlockStore;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

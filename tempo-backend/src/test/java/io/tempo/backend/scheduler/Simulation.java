@@ -14,15 +14,16 @@ import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.storage.BlockList;
-import io.tempo.core.storage.BlockListPoller;
-import io.tempo.core.storage.BlockStore;
-import io.tempo.core.storage.MemoryObjectStore;
 import io.tempo.core.storage.NoSuchObjectException;
-import io.tempo.core.storage.PollSettings;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockListPoller;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.testing.FaultyObjectStore;
+import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.core.testing.TestSpans;
 
@@ -67,7 +68,7 @@ final class Simulation {
      * @param yaml the configuration of all processes
      */
     Simulation(String yaml) {
-        config = Config.fromYaml(yaml);
+        config = ConfigLoader.fromYaml(yaml);
     }
 
     static CompactionPolicy keepFor(Duration retention, String key) {

@@ -2,9 +2,9 @@ package io.tempo.core.block;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.parquet.Leaf;
 import io.tempo.core.parquet.LeafData;
 import io.tempo.core.parquet.ParquetFile;
+import io.tempo.core.parquet.schema.Leaf;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;

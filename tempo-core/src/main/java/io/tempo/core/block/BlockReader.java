@@ -4,10 +4,10 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.parquet.Leaf;
 import io.tempo.core.parquet.ParquetFile;
-import io.tempo.core.parquet.ParquetSchema;
 import io.tempo.core.parquet.RangeReader;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.ParquetSchema;
 
 import java.io.IOException;
 import java.util.List;
@@ -206,17 +206,17 @@ public final class BlockReader {
     }
 
     /** A view of its file, for one thread. */
-    ParquetFile file() {
+    public ParquetFile file() {
         return file.share();
     }
 
     /** The columns of its file. */
-    BlockSchema schema() {
+    public BlockSchema schema() {
         return schema;
     }
 
     /** Some rows of a row group, for one thread. */
-    RowRange range(int rowGroup, int fromRow, int toRow) {
+    public RowRange range(int rowGroup, int fromRow, int toRow) {
         return new RowRange(
                 schema,
                 file.share(),

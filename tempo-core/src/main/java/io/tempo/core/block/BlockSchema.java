@@ -3,8 +3,8 @@ package io.tempo.core.block;
 import io.tempo.core.block.DedicatedColumn.Type;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.parquet.ColumnOptions;
-import io.tempo.core.parquet.Leaf;
-import io.tempo.core.parquet.ParquetSchema;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.ParquetSchema;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -251,7 +251,7 @@ public final class BlockSchema {
     }
 
     /** Whether the file has just the leaves of another, in the same order. */
-    boolean hasLeavesOf(BlockSchema other) {
+    public boolean hasLeavesOf(BlockSchema other) {
         List<Leaf> leaves = parquet.leaves();
         List<Leaf> others = other.parquet.leaves();
         if (leaves.size() != others.size()) {

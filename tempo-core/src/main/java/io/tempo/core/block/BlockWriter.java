@@ -118,7 +118,7 @@ public final class BlockWriter implements AutoCloseable {
 
     /** A row group that is merged column by column. */
     @FunctionalInterface
-    interface MergedRows {
+    public interface MergedRows {
         void write(ParquetWriter out) throws IOException;
     }
 
@@ -127,7 +127,7 @@ public final class BlockWriter implements AutoCloseable {
      *
      * @param ids two numbers for each trace: high, low
      */
-    void addRowGroup(MergedRows rows, long[] ids, int count) throws IOException {
+    public void addRowGroup(MergedRows rows, long[] ids, int count) throws IOException {
         rows.write(parquet);
         written.addRowGroup(ids, count);
     }

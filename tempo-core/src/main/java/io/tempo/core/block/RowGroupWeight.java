@@ -12,7 +12,7 @@ import java.util.List;
  * @param sizePerSpan in the units of {@link RowGroupSizes}
  * @param memoryPerSpan heap bytes that it takes to merge a span
  */
-record RowGroupWeight(double sizePerSpan, double memoryPerSpan) {
+public record RowGroupWeight(double sizePerSpan, double memoryPerSpan) {
 
     /** A column is in memory as it was read, merged, and with the levels of its neighbours. */
     private static final int COPIES = 3;
@@ -26,7 +26,7 @@ record RowGroupWeight(double sizePerSpan, double memoryPerSpan) {
      * @param assembled whether its spans are put together to go into other columns, so that all of
      *     their columns are in memory at once
      */
-    static RowGroupWeight of(RowRange range, int[] spansOfRows, boolean assembled) {
+    public static RowGroupWeight of(RowRange range, int[] spansOfRows, boolean assembled) {
         long spans = 0;
         for (int row : spansOfRows) {
             spans += row;
@@ -81,11 +81,11 @@ record RowGroupWeight(double sizePerSpan, double memoryPerSpan) {
         return leaf < 0 ? 0 : range.file.values(range.rowGroup, leaf);
     }
 
-    double size(int spans) {
+    public double size(int spans) {
         return sizePerSpan * spans;
     }
 
-    double memoryBytes(int spans) {
+    public double memoryBytes(int spans) {
         return memoryPerSpan * spans;
     }
 }

@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * and its values, gathered in stored order. A leaf is made when its turn comes and let go of when
  * it is written. Not thread-safe.
  */
-final class RowGroupWriter {
+public final class RowGroupWriter {
 
     private static final int SPAN_ID_BYTES = 8;
 
@@ -49,7 +49,7 @@ final class RowGroupWriter {
     private final Supplier<?>[] leaves;
     private RowGroupLevels levels;
 
-    RowGroupWriter(
+    public RowGroupWriter(
             SpanColumns columns,
             TraceLayout layout,
             NestedSets sets,
@@ -96,7 +96,7 @@ final class RowGroupWriter {
     }
 
     /** Takes traces whose leaves are asked for next. */
-    void begin(int fromTrace, int toTrace) {
+    public void begin(int fromTrace, int toTrace) {
         levels = new RowGroupLevels(c, layout, summaries, fromTrace, toTrace);
         resourceLists.begin(levels.resources, layout.groupResource, levels.firstResource);
         scopeLists.begin(levels.scopes, layout.groupScope, levels.firstScope);
@@ -106,7 +106,7 @@ final class RowGroupWriter {
     }
 
     /** A leaf of the traces; valid until the next one is asked for. */
-    LeafData leaf(int leaf) {
+    public LeafData leaf(int leaf) {
         return (LeafData) leaves[leaf].get();
     }
 

@@ -17,11 +17,11 @@ import java.util.Arrays;
  * #structure}; that of a whole row group, and some {@link #spanStarts}, stay in the file's cache.
  * Not thread-safe.
  */
-final class RowRange {
+public final class RowRange {
 
-    final BlockSchema schema;
-    final ParquetFile file;
-    final int rowGroup;
+    public final BlockSchema schema;
+    public final ParquetFile file;
+    public final int rowGroup;
 
     private static final int SPAN_LEVEL = 3;
 
@@ -52,7 +52,7 @@ final class RowRange {
         this.whole = fromRow == 0 && toRow == file.rows(rowGroup);
     }
 
-    int rows() {
+    public int rows() {
         return toRow - fromRow;
     }
 
@@ -67,7 +67,7 @@ final class RowRange {
     }
 
     /** Whether the version has the leaf and its chunk may hold a value; reads nothing. */
-    boolean mayHaveValues(int leaf) {
+    public boolean mayHaveValues(int leaf) {
         return leaf >= 0 && file.mayHaveValues(rowGroup, leaf);
     }
 
@@ -77,7 +77,7 @@ final class RowRange {
     }
 
     /** The entries of a leaf in these rows. */
-    LeafData read(int leaf) throws IOException {
+    public LeafData read(int leaf) throws IOException {
         try {
             return whole
                     ? file.read(rowGroup, leaf)
@@ -224,7 +224,7 @@ final class RowRange {
      * @param ownerLevel the owner's level: an entry with at most this repetition and at least this
      *     definition is the first of an owner
      */
-    int[] starts(int leaf, LeafData data, int ownerLevel, int owners) throws IOException {
+    public int[] starts(int leaf, LeafData data, int ownerLevel, int owners) throws IOException {
         int max = schema.parquet().leaves().get(leaf).maxDefinition();
         byte[] repetition = data.repetition();
         byte[] definition = data.definition();
@@ -253,7 +253,7 @@ final class RowRange {
     }
 
     /** How the spans of these rows are grouped; of a whole row group, it is kept. */
-    Structure structure() throws IOException {
+    public Structure structure() throws IOException {
         if (structure == null && whole) {
             structure = file.kept(Kind.STRUCTURE, rowGroup, Structure.class);
         }
@@ -262,7 +262,7 @@ final class RowRange {
     }
 
     /** Likewise, from the decoded leaf of the spans' start times. */
-    Structure structure(LeafData spanStart) throws IOException {
+    public Structure structure(LeafData spanStart) throws IOException {
         return structure(schema.spanStart, spanStart);
     }
 
@@ -348,7 +348,7 @@ final class RowRange {
     }
 
     /** Trace ids of the rows, two numbers each: high, low. */
-    long[] traceIds() throws IOException {
+    public long[] traceIds() throws IOException {
         LeafData data = readRequired(schema.traceId, rows());
         long[] ids = new long[2 * rows()];
         ByteStrings strings = data.strings();
@@ -367,7 +367,7 @@ final class RowRange {
     }
 
     /** An error about a leaf's content. */
-    IOException damaged(int leaf, String what) {
+    public IOException damaged(int leaf, String what) {
         return new IOException(describe(leaf) + " " + what);
     }
 

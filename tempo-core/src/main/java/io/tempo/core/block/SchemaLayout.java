@@ -3,17 +3,17 @@ package io.tempo.core.block;
 import static io.tempo.core.parquet.Encoding.DELTA_LENGTH_BYTE_ARRAY;
 import static io.tempo.core.parquet.Encoding.DICTIONARY;
 import static io.tempo.core.parquet.Encoding.PLAIN;
-import static io.tempo.core.parquet.Repetition.OPTIONAL;
-import static io.tempo.core.parquet.Repetition.REPEATED;
-import static io.tempo.core.parquet.Repetition.REQUIRED;
+import static io.tempo.core.parquet.schema.Repetition.OPTIONAL;
+import static io.tempo.core.parquet.schema.Repetition.REPEATED;
+import static io.tempo.core.parquet.schema.Repetition.REQUIRED;
 
 import io.tempo.core.block.DedicatedColumn.Type;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.parquet.Annotation;
 import io.tempo.core.parquet.Encoding;
-import io.tempo.core.parquet.GroupKind;
-import io.tempo.core.parquet.PhysicalType;
-import io.tempo.core.parquet.Repetition;
+import io.tempo.core.parquet.schema.Annotation;
+import io.tempo.core.parquet.schema.GroupKind;
+import io.tempo.core.parquet.schema.PhysicalType;
+import io.tempo.core.parquet.schema.Repetition;
 
 import java.util.List;
 

@@ -17,8 +17,8 @@ import java.util.Arrays;
  */
 public final class SortedTraces {
 
-    final SpanColumns columns;
-    final TraceLayout layout;
+    public final SpanColumns columns;
+    public final TraceLayout layout;
     private NestedSets sets;
     private TraceSummaries summaries;
     private SpanCopier copier;
@@ -45,14 +45,14 @@ public final class SortedTraces {
         return columns.traceId(layout.traces[trace]);
     }
 
-    NestedSets sets() {
+    public NestedSets sets() {
         if (sets == null) {
             sets = NestedSets.of(columns, layout);
         }
         return sets;
     }
 
-    TraceSummaries summaries() {
+    public TraceSummaries summaries() {
         if (summaries == null) {
             summaries = TraceSummaries.of(columns, layout);
         }

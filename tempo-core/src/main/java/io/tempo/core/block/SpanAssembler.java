@@ -14,7 +14,7 @@ import java.util.BitSet;
  * all rows, then spans are appended in the order of the file. Equal resources and equal scopes
  * become one.
  */
-final class SpanAssembler {
+public final class SpanAssembler {
 
     private static final int RESOURCE_LEVEL = 1;
     private static final int SCOPE_LEVEL = 2;
@@ -346,7 +346,7 @@ final class SpanAssembler {
     }
 
     /** The first 8 bytes of an id as a number, padded at the end. */
-    static long spanId(LeafData data, int owner) {
+    public static long spanId(LeafData data, int owner) {
         ByteStrings strings = data.strings();
         int id = data.ids()[owner];
         int offset = strings.offset(id);

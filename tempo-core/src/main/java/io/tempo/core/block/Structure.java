@@ -11,9 +11,9 @@ import java.util.Arrays;
  * @param resourceSpanStart likewise of each resource
  * @param scopeSpanStart likewise of each scope; the same array where every resource has one scope
  */
-record Structure(int[] traceSpanStart, int[] resourceSpanStart, int[] scopeSpanStart) {
+public record Structure(int[] traceSpanStart, int[] resourceSpanStart, int[] scopeSpanStart) {
 
-    Structure {
+    public Structure {
         if (Arrays.equals(resourceSpanStart, scopeSpanStart)) {
             scopeSpanStart = resourceSpanStart;
         }

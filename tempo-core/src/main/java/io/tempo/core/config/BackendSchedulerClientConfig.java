@@ -1,5 +1,7 @@
 package io.tempo.core.config;
 
+import io.tempo.core.config.schema.Section;
+
 /** Block {@code backend_scheduler_client}: how backend-workers call the backend-scheduler. */
 public record BackendSchedulerClientConfig(GrpcClientConfig grpcClientConfig) {
 

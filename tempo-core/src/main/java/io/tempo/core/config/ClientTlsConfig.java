@@ -1,5 +1,6 @@
 package io.tempo.core.config;
 
+import io.tempo.core.config.schema.Section;
 import io.tempo.core.files.FileFailure;
 
 import java.io.IOException;

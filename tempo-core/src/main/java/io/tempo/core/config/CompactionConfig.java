@@ -1,5 +1,7 @@
 package io.tempo.core.config;
 
+import io.tempo.core.config.schema.Section;
+
 import java.time.Duration;
 
 /**

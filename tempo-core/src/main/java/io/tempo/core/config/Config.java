@@ -1,11 +1,13 @@
 package io.tempo.core.config;
 
+import io.tempo.core.config.schema.Section;
+
 import java.time.Duration;
 
 /**
  * The whole configuration of a process, checked.
  *
- * <p>{@link ConfigLoader} makes it of a command line; {@link #fromYaml} of a document alone.
+ * <p>{@code ConfigLoader} builds it from a command line or a YAML document.
  *
  * @param target which components run
  * @param multitenancyEnabled whether requests must name a tenant
@@ -36,7 +38,7 @@ public record Config(
         BackendSchedulerClientConfig backendSchedulerClient,
         BackendWorkerConfig backendWorker) {
 
-    static Config of(Section s) {
+    public static Config of(Section s) {
         return new Config(
                 s.constant(Target.class, "target"),
                 s.bool("multitenancy_enabled"),
@@ -59,19 +61,5 @@ public record Config(
                 BackendSchedulerConfig.of(s.section("backend_scheduler")),
                 BackendSchedulerClientConfig.of(s.section("backend_scheduler_client")),
                 BackendWorkerConfig.of(s.section("backend_worker")));
-    }
-
-    /** What a process runs with that was started without a file or flags. */
-    public static Config defaults() {
-        return ConfigLoader.load(java.util.List.of()).config();
-    }
-
-    /**
-     * What a process runs with that was given this document.
-     *
-     * @throws ConfigException saying what is wrong with the document
-     */
-    public static Config fromYaml(String yaml) {
-        return ConfigLoader.loadYaml("config", yaml).config();
     }
 }

@@ -1,5 +1,7 @@
 package io.tempo.core.config;
 
+import io.tempo.core.config.schema.Section;
+
 /**
  * Block {@code internal_server}: a second plain HTTP listener for readiness, metrics and status.
  *

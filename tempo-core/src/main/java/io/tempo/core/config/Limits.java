@@ -1,5 +1,8 @@
 package io.tempo.core.config;
 
+import io.tempo.core.config.schema.Secret;
+import io.tempo.core.config.schema.Section;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +22,7 @@ public record Limits(
         Storage storage,
         CostAttribution costAttribution) {
 
-    static Limits of(Section s) {
+    public static Limits of(Section s) {
         return new Limits(
                 Ingestion.of(s.section("ingestion")),
                 Read.of(s.section("read")),
@@ -50,7 +53,7 @@ public record Limits(
             int maxAttributeBytes,
             boolean retryInfoEnabled) {
 
-        static Ingestion of(Section s) {
+        public static Ingestion of(Section s) {
             return new Ingestion(
                     s.constant(RateStrategy.class, "rate_strategy"),
                     s.number("rate_limit_bytes"),
@@ -79,7 +82,7 @@ public record Limits(
             boolean unsafeQueryHints,
             boolean leftPadTraceIds) {
 
-        static Read of(Section s) {
+        public static Read of(Section s) {
             return new Read(
                     s.integer("max_bytes_per_tag_values_query"),
                     s.integer("max_blocks_per_tag_values_query"),
@@ -108,7 +111,7 @@ public record Limits(
             long maxBytes,
             List<TraceRetention> traceRetention) {
 
-        static Compaction of(Section s) {
+        public static Compaction of(Section s) {
             return new Compaction(
                     s.duration("block_retention"),
                     s.duration("compaction_window"),
@@ -126,7 +129,7 @@ public record Limits(
      */
     public record TraceRetention(String query, Duration retention) {
 
-        static TraceRetention of(Section s) {
+        public static TraceRetention of(Section s) {
             return new TraceRetention(s.text("query"), s.duration("retention"));
         }
     }
@@ -162,7 +165,7 @@ public record Limits(
             Forwarder forwarder,
             Processor processor) {
 
-        static MetricsGenerator of(Section s) {
+        public static MetricsGenerator of(Section s) {
             return new MetricsGenerator(
                     s.integer("ring_size"),
                     s.texts("processors"),
@@ -192,7 +195,7 @@ public record Limits(
     /** 0 for the defaults. */
     public record Forwarder(int queueSize, int workers) {
 
-        static Forwarder of(Section s) {
+        public static Forwarder of(Section s) {
             return new Forwarder(s.integer("queue_size"), s.integer("workers"));
         }
     }
@@ -201,7 +204,7 @@ public record Limits(
     public record Processor(
             ServiceGraphs serviceGraphs, SpanMetrics spanMetrics, HostInfo hostInfo) {
 
-        static Processor of(Section s) {
+        public static Processor of(Section s) {
             return new Processor(
                     ServiceGraphs.of(s.section("service_graphs")),
                     SpanMetrics.of(s.section("span_metrics")),
@@ -221,7 +224,7 @@ public record Limits(
             Optional<String> spanMultiplierKey,
             Optional<Boolean> enableTracestateSpanMultiplier) {
 
-        static ServiceGraphs of(Section s) {
+        public static ServiceGraphs of(Section s) {
             return new ServiceGraphs(
                     s.decimals("histogram_buckets"),
                     s.texts("dimensions"),
@@ -248,7 +251,7 @@ public record Limits(
             Optional<String> spanMultiplierKey,
             Optional<Boolean> enableTracestateSpanMultiplier) {
 
-        static SpanMetrics of(Section s) {
+        public static SpanMetrics of(Section s) {
             return new SpanMetrics(
                     s.decimals("histogram_buckets"),
                     s.texts("dimensions"),
@@ -266,7 +269,7 @@ public record Limits(
     /** Replaces {@link MetricsGeneratorConfig.HostInfo}. */
     public record HostInfo(List<String> hostIdentifiers, String metricName) {
 
-        static HostInfo of(Section s) {
+        public static HostInfo of(Section s) {
             return new HostInfo(s.texts("host_identifiers"), s.text("metric_name"));
         }
     }
@@ -278,7 +281,7 @@ public record Limits(
      */
     public record Global(int maxBytesPerTrace) {
 
-        static Global of(Section s) {
+        public static Global of(Section s) {
             return new Global(s.integer("max_bytes_per_trace"));
         }
     }
@@ -290,7 +293,7 @@ public record Limits(
      */
     public record Storage(List<DedicatedColumnConfig> parquetDedicatedColumns) {
 
-        static Storage of(Section s) {
+        public static Storage of(Section s) {
             return new Storage(s.list("parquet_dedicated_columns", DedicatedColumnConfig::of));
         }
     }
@@ -303,7 +306,7 @@ public record Limits(
      */
     public record CostAttribution(int maxCardinality, Map<String, String> dimensions) {
 
-        static CostAttribution of(Section s) {
+        public static CostAttribution of(Section s) {
             return new CostAttribution(s.integer("max_cardinality"), s.textMap("dimensions"));
         }
     }

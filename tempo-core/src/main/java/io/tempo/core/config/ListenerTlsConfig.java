@@ -1,5 +1,8 @@
 package io.tempo.core.config;
 
+import io.tempo.core.config.schema.Secret;
+import io.tempo.core.config.schema.Section;
+
 /**
  * TLS of a listener: {@code server.http_tls_config}, {@code server.grpc_tls_config}. Certificates
  * are given as text or as files, in PEM.

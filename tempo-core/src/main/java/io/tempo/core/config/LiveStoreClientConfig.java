@@ -1,5 +1,7 @@
 package io.tempo.core.config;
 
+import io.tempo.core.config.schema.Section;
+
 /** Block {@code live_store_client}: how queriers ask live-stores. */
 public record LiveStoreClientConfig(GrpcClientConfig grpcClientConfig) {
 

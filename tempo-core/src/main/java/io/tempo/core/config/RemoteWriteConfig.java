@@ -1,5 +1,8 @@
 package io.tempo.core.config;
 
+import io.tempo.core.config.schema.Secret;
+import io.tempo.core.config.schema.Section;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,7 @@
 package io.tempo.core.config;
 
+import io.tempo.core.config.schema.Section;
+
 /**
  * A link that each span has if it has all the fields in the address.
  *

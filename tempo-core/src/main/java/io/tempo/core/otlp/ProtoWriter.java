@@ -32,7 +32,7 @@ public final class ProtoWriter {
         size = 0;
     }
 
-    byte[] toByteArray() {
+    public byte[] toByteArray() {
         return Arrays.copyOf(bytes, size);
     }
 

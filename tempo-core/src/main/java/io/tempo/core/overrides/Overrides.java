@@ -1,10 +1,10 @@
 package io.tempo.core.overrides;
 
-import io.tempo.core.config.ConfigException;
-import io.tempo.core.config.ConfigProblem;
 import io.tempo.core.config.Limits;
 import io.tempo.core.config.OverridesConfig;
-import io.tempo.core.config.TenantLimits;
+import io.tempo.core.config.loader.TenantLimits;
+import io.tempo.core.config.schema.ConfigException;
+import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.model.TenantId;
 
 import org.slf4j.Logger;

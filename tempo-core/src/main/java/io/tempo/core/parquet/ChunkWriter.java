@@ -1,6 +1,9 @@
 package io.tempo.core.parquet;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.parquet.schema.Annotation;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.PhysicalType;
 
 import org.apache.parquet.format.BoundaryOrder;
 import org.apache.parquet.format.ColumnIndex;

@@ -5,6 +5,8 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Policy;
 import com.github.benmanes.caffeine.cache.RemovalCause;
 
+import io.tempo.core.parquet.schema.ParquetSchema;
+
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.LongAdder;
 

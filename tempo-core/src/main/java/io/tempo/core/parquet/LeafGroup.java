@@ -1,5 +1,10 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.ParquetSchema;
+import io.tempo.core.parquet.schema.Repetition;
+import io.tempo.core.parquet.schema.SchemaNode;
+
 import java.util.BitSet;
 import java.util.List;
 

@@ -2,6 +2,8 @@ package io.tempo.core.parquet;
 
 import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.PhysicalType;
 
 /**
  * The values of one leaf after the other, while they are copied together from several sources.

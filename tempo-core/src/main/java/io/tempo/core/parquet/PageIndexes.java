@@ -2,6 +2,7 @@ package io.tempo.core.parquet;
 
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.parquet.ColumnCache.Kind;
+import io.tempo.core.parquet.schema.Leaf;
 
 import org.apache.parquet.format.ColumnIndex;
 

@@ -2,6 +2,8 @@ package io.tempo.core.parquet;
 
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.parquet.ColumnCache.Kind;
+import io.tempo.core.parquet.schema.ParquetSchema;
+import io.tempo.core.parquet.schema.PhysicalType;
 
 import org.apache.parquet.format.PageType;
 

@@ -1,5 +1,7 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.parquet.schema.Leaf;
+
 import org.apache.parquet.format.ColumnIndex;
 import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.FileMetaData;

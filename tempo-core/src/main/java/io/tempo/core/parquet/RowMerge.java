@@ -1,5 +1,8 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.ParquetSchema;
+
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;

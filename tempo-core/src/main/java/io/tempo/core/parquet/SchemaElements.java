@@ -1,5 +1,12 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.parquet.schema.Annotation;
+import io.tempo.core.parquet.schema.GroupKind;
+import io.tempo.core.parquet.schema.ParquetSchema;
+import io.tempo.core.parquet.schema.PhysicalType;
+import io.tempo.core.parquet.schema.Repetition;
+import io.tempo.core.parquet.schema.SchemaNode;
+
 import org.apache.parquet.format.ConvertedType;
 import org.apache.parquet.format.FieldRepetitionType;
 import org.apache.parquet.format.IntType;

@@ -5,6 +5,7 @@ import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
+import io.tempo.core.traceql.engine.SearchStats;
 
 /**
  * Searches tables for a TraceQL query. Span sets are built only for traces that rank high enough to

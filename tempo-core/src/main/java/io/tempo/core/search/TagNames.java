@@ -5,6 +5,7 @@ import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.QueryPlan;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;

@@ -19,6 +19,7 @@ import io.tempo.core.traceql.Status;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import java.util.ArrayList;
 import java.util.List;

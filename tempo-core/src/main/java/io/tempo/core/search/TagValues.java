@@ -10,6 +10,7 @@ import io.tempo.core.traceql.Scope;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.core.traceql.Status;
 import io.tempo.core.traceql.engine.QueryPlan;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,6 +1,7 @@
 package io.tempo.core.search;
 
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.traceql.engine.SearchStats;
 
 /** A search for traces, to be run over any number of tables. Thread-safe. */
 public interface TraceSearch {

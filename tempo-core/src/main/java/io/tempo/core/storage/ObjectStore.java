@@ -82,7 +82,7 @@ public interface ObjectStore extends AutoCloseable {
      * @return the version that was written
      * @throws PreconditionFailedException if there is one
      * @throws UnsupportedConditionException if the store refuses conditions; it may also overlook
-     *     them, which {@link SharedState} finds out
+     *     them, which {@link io.tempo.core.storage.lease.SharedState} finds out
      */
     String putIfAbsent(String key, byte[] content) throws IOException;
 

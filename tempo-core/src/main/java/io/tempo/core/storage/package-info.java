@@ -1,9 +1,5 @@
 /**
- * Where blocks are kept: {@link io.tempo.core.storage.ObjectStore} over local files, memory or a
- * bucket; the layout of blocks in it; and the list of blocks of every tenant, polled and kept
- * current.
- *
- * <p>Nothing here decides what is written or deleted, and when: components do. The layout is that
- * of Tempo's object storage, so that either can read what the other wrote.
+ * {@link io.tempo.core.storage.ObjectStore} and its implementation over a local folder. Each cloud
+ * store has a subpackage. Nothing here knows blocks or tenants.
  */
 package io.tempo.core.storage;

@@ -3,7 +3,7 @@ package io.tempo.core.block;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.otlp.LoadShape;
+import io.tempo.core.load.LoadShape;
 import io.tempo.core.parquet.FileSummary;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MemoryBlock;

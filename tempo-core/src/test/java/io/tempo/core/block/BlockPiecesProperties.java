@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanCopier;
-import io.tempo.core.parquet.Leaf;
 import io.tempo.core.parquet.LeafData;
 import io.tempo.core.parquet.ParquetFile;
-import io.tempo.core.parquet.PhysicalType;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.PhysicalType;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.RandomTraces;
 import io.tempo.core.testing.Traces;

@@ -7,11 +7,11 @@ import io.tempo.core.block.BlockSchema.AttributeLeaf;
 import io.tempo.core.block.DedicatedColumn.Option;
 import io.tempo.core.block.DedicatedColumn.Type;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.parquet.Annotation;
 import io.tempo.core.parquet.Encoding;
-import io.tempo.core.parquet.Leaf;
-import io.tempo.core.parquet.ParquetSchema;
-import io.tempo.core.parquet.PhysicalType;
+import io.tempo.core.parquet.schema.Annotation;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.ParquetSchema;
+import io.tempo.core.parquet.schema.PhysicalType;
 
 import org.junit.jupiter.api.Test;
 

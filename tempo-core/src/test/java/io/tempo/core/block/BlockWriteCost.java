@@ -5,7 +5,7 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceSummaries;
-import io.tempo.core.otlp.LoadShape;
+import io.tempo.core.load.LoadShape;
 import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.OtlpScanner;
 

@@ -10,10 +10,10 @@ import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.Divisor;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.parquet.Leaf;
 import io.tempo.core.parquet.LeafData;
 import io.tempo.core.parquet.ParquetFile;
-import io.tempo.core.parquet.PhysicalType;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.PhysicalType;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.TestSpans;
 

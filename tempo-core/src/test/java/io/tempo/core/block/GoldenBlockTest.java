@@ -3,10 +3,10 @@ package io.tempo.core.block;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.parquet.Leaf;
 import io.tempo.core.parquet.LeafData;
 import io.tempo.core.parquet.ParquetFile;
-import io.tempo.core.parquet.PhysicalType;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.PhysicalType;
 import io.tempo.core.testing.GoldenSpans;
 import io.tempo.core.testing.MemoryBlock;
 

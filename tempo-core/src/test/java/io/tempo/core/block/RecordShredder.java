@@ -1,12 +1,12 @@
 package io.tempo.core.block;
 
 import io.tempo.core.columns.ByteDictionary;
-import io.tempo.core.parquet.Leaf;
 import io.tempo.core.parquet.LeafData;
-import io.tempo.core.parquet.ParquetSchema;
-import io.tempo.core.parquet.PhysicalType;
-import io.tempo.core.parquet.Repetition;
-import io.tempo.core.parquet.SchemaNode;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.ParquetSchema;
+import io.tempo.core.parquet.schema.PhysicalType;
+import io.tempo.core.parquet.schema.Repetition;
+import io.tempo.core.parquet.schema.SchemaNode;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;

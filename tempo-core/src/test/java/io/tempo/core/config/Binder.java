@@ -1,5 +1,8 @@
 package io.tempo.core.config;
 
+import io.tempo.core.config.schema.Secret;
+import io.tempo.core.config.schema.Section;
+
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;

@@ -2,6 +2,8 @@ package io.tempo.core.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.model.GoDuration;
+
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 

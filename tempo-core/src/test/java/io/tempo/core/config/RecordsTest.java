@@ -2,6 +2,14 @@ package io.tempo.core.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.config.loader.Profile;
+import io.tempo.core.config.schema.Schema;
+import io.tempo.core.config.schema.SchemaNode;
+import io.tempo.core.config.schema.Section;
+import io.tempo.core.config.schema.ValueType;
+
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;

@@ -1,6 +1,7 @@
 package io.tempo.core.otlp;
 
 import io.tempo.core.columns.SpanColumnsBuilder;
+import io.tempo.core.load.LoadShape;
 
 import java.lang.management.ManagementFactory;
 

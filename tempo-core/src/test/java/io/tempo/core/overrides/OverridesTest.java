@@ -3,12 +3,12 @@ package io.tempo.core.overrides;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.config.Config;
-import io.tempo.core.config.ConfigException;
 import io.tempo.core.config.Limits;
 import io.tempo.core.config.OverridesConfig;
 import io.tempo.core.config.RateStrategy;
-import io.tempo.core.config.TenantLimits;
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.loader.TenantLimits;
+import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.Eventually;
 
@@ -42,12 +42,12 @@ class OverridesTest {
                         + file
                         + "\n  per_tenant_override_period: 0s\n"
                         + String.join("\n", mainKeys);
-        return Overrides.start(Config.fromYaml(yaml).overrides(), false);
+        return Overrides.start(ConfigLoader.fromYaml(yaml).overrides(), false);
     }
 
     @Test
     void withoutAFileEveryTenantHasTheDefaults() {
-        Limits defaults = Config.defaults().overrides().defaults();
+        Limits defaults = ConfigLoader.defaults().overrides().defaults();
         try (Overrides overrides = Overrides.of(defaults)) {
             assertThat(overrides.forTenant(A)).isSameAs(defaults);
             assertThat(overrides.reload()).isTrue();
@@ -140,7 +140,7 @@ class OverridesTest {
                         () ->
                                 Overrides.start(
                                         new OverridesConfig(
-                                                Config.defaults().overrides().defaults(),
+                                                ConfigLoader.defaults().overrides().defaults(),
                                                 "/no/such",
                                                 Duration.ZERO,
                                                 false),
@@ -227,7 +227,7 @@ class OverridesTest {
                   b: {forwarders: [f]}
                 """;
         assertThat(
-                        TenantLimits.parse("o.yaml", text, Config.defaults().overrides(), false)
+                        TenantLimits.parse("o.yaml", text, ConfigLoader.defaults().overrides(), false)
                                 .warnings())
                 .map(Object::toString)
                 .containsExactly(
@@ -241,7 +241,7 @@ class OverridesTest {
         Files.writeString(file, "overrides: {a: {ingestion: {rate_limit_bytes: 1}}}");
         OverridesConfig config =
                 new OverridesConfig(
-                        Config.defaults().overrides().defaults(),
+                        ConfigLoader.defaults().overrides().defaults(),
                         file.toString(),
                         Duration.ofMillis(1),
                         false);

@@ -3,6 +3,11 @@ package io.tempo.core.parquet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.parquet.schema.Annotation;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.PhysicalType;
+import io.tempo.core.parquet.schema.Repetition;
+import io.tempo.core.parquet.schema.SchemaNode;
 
 import org.apache.parquet.format.Statistics;
 import org.junit.jupiter.api.Test;

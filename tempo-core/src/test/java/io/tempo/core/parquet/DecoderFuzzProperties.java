@@ -3,6 +3,9 @@ package io.tempo.core.parquet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.parquet.schema.Annotation;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.PhysicalType;
 
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;

@@ -1,5 +1,13 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.parquet.schema.Annotation;
+import io.tempo.core.parquet.schema.GroupKind;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.ParquetSchema;
+import io.tempo.core.parquet.schema.PhysicalType;
+import io.tempo.core.parquet.schema.Repetition;
+import io.tempo.core.parquet.schema.SchemaNode;
+
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

@@ -3,6 +3,7 @@ package io.tempo.core.parquet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.parquet.schema.Leaf;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

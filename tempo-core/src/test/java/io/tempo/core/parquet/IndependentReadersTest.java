@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.parquet.schema.Annotation;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.ParquetSchema;
+import io.tempo.core.parquet.schema.Repetition;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -3,6 +3,13 @@ package io.tempo.core.parquet;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.parquet.schema.Annotation;
+import io.tempo.core.parquet.schema.GroupKind;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.ParquetSchema;
+import io.tempo.core.parquet.schema.PhysicalType;
+import io.tempo.core.parquet.schema.Repetition;
+import io.tempo.core.parquet.schema.SchemaNode;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

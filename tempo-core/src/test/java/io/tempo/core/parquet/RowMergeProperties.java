@@ -7,6 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.parquet.schema.Annotation;
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.ParquetSchema;
+import io.tempo.core.parquet.schema.Repetition;
 
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.parquet.schema.Annotation;
+import io.tempo.core.parquet.schema.ParquetSchema;
+import io.tempo.core.parquet.schema.Repetition;
 
 import org.apache.parquet.column.values.bloomfilter.BlockSplitBloomFilter;
 import org.apache.parquet.io.api.Binary;

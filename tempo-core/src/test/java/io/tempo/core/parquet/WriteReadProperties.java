@@ -2,6 +2,9 @@ package io.tempo.core.parquet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.parquet.schema.Leaf;
+import io.tempo.core.parquet.schema.ParquetSchema;
+
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;

@@ -11,6 +11,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.testing.TestSpans;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -15,6 +15,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.testing.Traces;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.Dialect;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;

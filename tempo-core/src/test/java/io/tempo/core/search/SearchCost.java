@@ -1,9 +1,10 @@
 package io.tempo.core.search;
 
 import io.tempo.core.block.BlockReader;
-import io.tempo.core.otlp.LoadShape;
+import io.tempo.core.load.LoadShape;
 import io.tempo.core.testing.LoadBlocks;
 import io.tempo.core.traceql.engine.Dialect;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;

@@ -4,6 +4,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import java.util.List;
 

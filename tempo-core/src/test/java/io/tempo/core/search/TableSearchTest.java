@@ -10,6 +10,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.engine.Dialect;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;

@@ -8,6 +8,7 @@ import io.tempo.core.columns.SpanTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.testing.WorkedFixture;
 import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

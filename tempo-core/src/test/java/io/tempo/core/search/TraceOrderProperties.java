@@ -8,6 +8,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;

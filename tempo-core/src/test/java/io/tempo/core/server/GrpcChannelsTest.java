@@ -13,7 +13,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.netty.handler.ssl.ClientAuth;
-import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.jobs.RecentJobOutcome;
@@ -102,7 +102,7 @@ class GrpcChannelsTest {
         GrpcChannels channels =
                 GrpcChannels.of(
                         "live_store_client.grpc_client_config",
-                        Config.fromYaml(
+                        ConfigLoader.fromYaml(
                                         "live_store_client: {grpc_client_config: {%s}}"
                                                 .formatted(String.join(", ", settings)))
                                 .liveStoreClient()

@@ -1,5 +1,6 @@
 package io.tempo.core.storage;
 
+import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.ObjectStoreContract;
 
 class MemoryObjectStoreTest extends ObjectStoreContract {

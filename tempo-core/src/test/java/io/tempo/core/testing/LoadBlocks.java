@@ -8,7 +8,7 @@ import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
 import io.tempo.core.columns.SpanColumnsBuilder;
-import io.tempo.core.otlp.LoadShape;
+import io.tempo.core.load.LoadShape;
 import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.parquet.RangeReader;

@@ -7,6 +7,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.SpanLogTick;
 import io.tempo.core.model.TenantId;
@@ -224,7 +225,7 @@ final class KafkaKit implements AutoCloseable {
 
     private Config config(
             String address, String instance, String zone, String folder, String more) {
-        return Config.fromYaml(
+        return ConfigLoader.fromYaml(
                 """
                 ingest:
                   kafka:

@@ -2,7 +2,7 @@ package io.tempo.livestore.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,7 +12,7 @@ class KafkaLiveStoreSettingsTest {
 
     private final KafkaLiveStoreSettings settings =
             KafkaLiveStoreSettings.of(
-                    Config.fromYaml("ingest: {kafka: {address: 'localhost:9092'}}"), "here:9095");
+                    ConfigLoader.fromYaml("ingest: {kafka: {address: 'localhost:9092'}}"), "here:9095");
 
     @ParameterizedTest
     @ValueSource(ints = {1, 7, 12, 100, 1_000})

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.SectionSize;
 import io.tempo.core.ingest.kafka.TestPartitions;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
@@ -42,7 +43,7 @@ class OwnedPartitionTest {
 
     @BeforeEach
     void start() throws IOException {
-        Config config = Config.fromYaml("live_store: {wal: {path: %s}}".formatted(directory));
+        Config config = ConfigLoader.fromYaml("live_store: {wal: {path: %s}}".formatted(directory));
         stores =
                 new SectionStores(
                         LiveStoreSettings.of(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogReader;
@@ -124,7 +125,7 @@ class RandomSchedulesTest {
 
         private void start() throws IOException, InterruptedException {
             Config config =
-                    Config.fromYaml(
+                    ConfigLoader.fromYaml(
                             """
                             ingest: {kafka: {address: %s, topic: log}}
                             live_store: {ring: {instance_id: %s}, wal: {path: %s}}

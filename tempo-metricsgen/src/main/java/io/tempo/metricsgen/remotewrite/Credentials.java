@@ -1,7 +1,7 @@
 package io.tempo.metricsgen.remotewrite;
 
 import io.tempo.core.config.RemoteWriteConfig;
-import io.tempo.core.config.Secret;
+import io.tempo.core.config.schema.Secret;
 import io.tempo.core.files.FileFailure;
 
 import java.io.IOException;

@@ -15,7 +15,7 @@ import com.linecorp.armeria.common.RequestHeadersBuilder;
 import com.linecorp.armeria.common.SessionProtocol;
 
 import io.tempo.core.config.RemoteWriteConfig;
-import io.tempo.core.config.Secret;
+import io.tempo.core.config.schema.Secret;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.BuildInfo;
 import io.tempo.core.server.ClientTls;

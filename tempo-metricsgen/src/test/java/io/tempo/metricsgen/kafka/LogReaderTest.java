@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
@@ -52,7 +53,7 @@ class LogReaderTest {
     }
 
     private Config config(String instance, String more) {
-        return Config.fromYaml(
+        return ConfigLoader.fromYaml(
                 """
                 ingest: {kafka: {address: '%s', topic: spans, auto_create_topic_enabled: false}}
                 metrics_generator: {instance_id: %s, %s}

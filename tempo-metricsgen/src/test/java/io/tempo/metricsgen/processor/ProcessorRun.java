@@ -1,6 +1,7 @@
 package io.tempo.metricsgen.processor;
 
 import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.RegistrySettings;
@@ -41,7 +42,7 @@ final class ProcessorRun {
 
     private static ProcessorSettings settings(String names, String sanitization, String yaml) {
         Config config =
-                Config.fromYaml(
+                ConfigLoader.fromYaml(
                         """
                         overrides:
                           defaults:

@@ -3,7 +3,7 @@ package io.tempo.metricsgen.remotewrite;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.config.ConfigLoader;
+import io.tempo.core.config.loader.ConfigLoader;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

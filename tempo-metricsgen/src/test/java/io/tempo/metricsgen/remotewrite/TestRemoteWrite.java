@@ -2,7 +2,7 @@ package io.tempo.metricsgen.remotewrite;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Config;
-import io.tempo.core.config.ConfigLoader;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.overrides.Overrides;
 
 import java.io.IOException;

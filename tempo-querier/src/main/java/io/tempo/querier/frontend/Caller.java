@@ -16,19 +16,19 @@ import java.util.function.BooleanSupplier;
  * @param gone whether the client has gone, or its time is over
  * @param answered completes when the client has all of the answer, or will not get it
  */
-record Caller(List<TenantId> tenants, BooleanSupplier gone, CompletionStage<?> answered) {
+public record Caller(List<TenantId> tenants, BooleanSupplier gone, CompletionStage<?> answered) {
 
-    static Caller of(ServiceRequestContext ctx, List<TenantId> tenants) {
+    public static Caller of(ServiceRequestContext ctx, List<TenantId> tenants) {
         return of(ctx, tenants, ctx::isCancelled);
     }
 
-    static Caller of(ServiceRequestContext ctx, List<TenantId> tenants, BooleanSupplier gone) {
+    public static Caller of(ServiceRequestContext ctx, List<TenantId> tenants, BooleanSupplier gone) {
         return new Caller(
                 tenants, gone, ctx.log().whenAvailable(RequestLogProperty.RESPONSE_END_TIME));
     }
 
     /** The tenant whose limits count. */
-    TenantId first() {
+    public TenantId first() {
         return tenants.getFirst();
     }
 }

@@ -5,7 +5,7 @@ import io.tempo.querier.job.JobWork;
 import java.util.List;
 
 /** Is told what is looked at for a query, what is not, and why. Thread-safe. */
-interface Explanation {
+public interface Explanation {
 
     /** Keeps nothing. */
     Explanation NONE =

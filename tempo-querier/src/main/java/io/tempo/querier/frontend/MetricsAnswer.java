@@ -12,5 +12,5 @@ import java.util.List;
  * @param truncated whether series were left out because there are too many
  * @param work what was done for it
  */
-record MetricsAnswer(
+public record MetricsAnswer(
         TimeAxis axis, List<Series> series, int fromInterval, boolean truncated, QueryWork work) {}

@@ -7,7 +7,7 @@ import java.util.function.Supplier;
  *
  * @param <A> the answer
  */
-interface PartialAnswers<A> {
+public interface PartialAnswers<A> {
 
     /**
      * There is something new. Called by the thread that waits for the answer, maybe often.

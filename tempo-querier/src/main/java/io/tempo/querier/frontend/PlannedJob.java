@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
  * @param endNanos no span of it ends later
  * @param bytes how much data it looks at, roughly; 0 for live data
  */
-record PlannedJob(Job job, String place, int rowGroup, long startNanos, long endNanos, long bytes) {
+public record PlannedJob(Job job, String place, int rowGroup, long startNanos, long endNanos, long bytes) {
 
     static final Comparator<PlannedJob> NEWEST_FIRST =
             Comparator.comparingLong(PlannedJob::endNanos)

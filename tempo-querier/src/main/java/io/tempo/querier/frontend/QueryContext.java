@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  * A query as the frontend sees it, whatever it asks: whose it is, who waits for it, and for how
  * long. Thread-safe.
  */
-final class QueryContext {
+public final class QueryContext {
 
     private final Caller caller;
     private final Operation operation;
@@ -24,7 +24,7 @@ final class QueryContext {
     private final AtomicLong firstJobNanos = new AtomicLong(-1);
 
     /** Kinds of queries, as metrics name them. */
-    enum Operation {
+    public enum Operation {
         TRACES,
         SEARCH,
         METADATA,
@@ -37,7 +37,7 @@ final class QueryContext {
      * @param text what was asked, for logs
      * @param timeout zero for none
      */
-    QueryContext(
+    public QueryContext(
             Caller caller,
             Operation operation,
             String text,
@@ -77,12 +77,12 @@ final class QueryContext {
     }
 
     /** How long the query waited for a querier; all the time, if none has come. */
-    long queuedNanos() {
+    public long queuedNanos() {
         long first = firstJobNanos.get();
         return first < 0 ? elapsedNanos() : first;
     }
 
-    long elapsedNanos() {
+    public long elapsedNanos() {
         return System.nanoTime() - beganNanos;
     }
 

@@ -7,7 +7,7 @@ import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.server.MemoryBudget;
-import io.tempo.core.storage.BlockList;
+import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
@@ -81,7 +81,7 @@ public final class QueryFrontend {
     }
 
     /** The traces that match, in the order of the search. */
-    SearchAnswer search(QueryContext query, SearchTask task, PartialAnswers<SearchAnswer> partial)
+    public SearchAnswer search(QueryContext query, SearchTask task, PartialAnswers<SearchAnswer> partial)
             throws InterruptedException {
         return answer(query, session -> search(session, task, partial));
     }
@@ -156,7 +156,7 @@ public final class QueryFrontend {
     }
 
     /** The series of a metrics query. */
-    MetricsAnswer metrics(
+    public MetricsAnswer metrics(
             QueryContext query,
             SeriesTask task,
             int maxSeries,
@@ -229,10 +229,10 @@ public final class QueryFrontend {
      *
      * @param <C> what collects it
      */
-    record TagAnswer<C>(C found, QueryWork work) {}
+    public record TagAnswer<C>(C found, QueryWork work) {}
 
     /** Keys of attributes. */
-    TagAnswer<TagNames> tagNames(
+    public TagAnswer<TagNames> tagNames(
             QueryContext query, TagNamesTask task, PartialAnswers<TagAnswer<TagNames>> partial)
             throws InterruptedException {
         return answer(
@@ -250,7 +250,7 @@ public final class QueryFrontend {
     }
 
     /** Values of a tag. */
-    TagAnswer<TagValues> tagValues(
+    public TagAnswer<TagValues> tagValues(
             QueryContext query, TagValuesTask task, PartialAnswers<TagAnswer<TagValues>> partial)
             throws InterruptedException {
         return answer(
@@ -290,13 +290,13 @@ public final class QueryFrontend {
     }
 
     /** The spans that match of a trace, from all places that hold parts of it. */
-    TraceAnswer findTrace(QueryContext query, TraceQuery trace, SpanFilter filter)
+    public TraceAnswer findTrace(QueryContext query, TraceQuery trace, SpanFilter filter)
             throws InterruptedException {
         return answer(query, session -> traces.find(session, trace, filter));
     }
 
     /** The outline of a trace, as {@link TraceLookup#outline}. */
-    TraceLookup.Outlined outline(
+    public TraceLookup.Outlined outline(
             QueryContext query, TraceQuery trace, SpanFilter filter, int maxSpans)
             throws InterruptedException {
         return answer(query, session -> traces.outline(session, trace, filter, maxSpans));
@@ -318,7 +318,7 @@ public final class QueryFrontend {
     }
 
     /** The most memory that one answer may take. */
-    long maxAnswerBytes() {
+    public long maxAnswerBytes() {
         return answers.limit() / 2;
     }
 }

@@ -13,9 +13,9 @@ import java.util.List;
  * @param blockBytes size of those blocks
  * @param work what queriers did; the answer is partial if it names anything unreadable
  */
-record QueryWork(int jobs, int completedJobs, int blocks, long blockBytes, JobWork work) {
+public record QueryWork(int jobs, int completedJobs, int blocks, long blockBytes, JobWork work) {
 
-    List<String> unreadable() {
+    public List<String> unreadable() {
         return work.unreadable();
     }
 }

@@ -1,7 +1,7 @@
 package io.tempo.querier.frontend;
 
 /** A tenant has too many queries at a time; the client should come back later. */
-final class QueueFullException extends RuntimeException {
+public final class QueueFullException extends RuntimeException {
 
     QueueFullException() {
         super("job queue full");

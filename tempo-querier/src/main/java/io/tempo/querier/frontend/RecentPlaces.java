@@ -6,7 +6,7 @@ import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentView;
-import io.tempo.core.storage.TenantBlocks;
+import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.StoredBlocks;
 

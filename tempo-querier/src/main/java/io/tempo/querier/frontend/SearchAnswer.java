@@ -11,4 +11,4 @@ import java.util.List;
  * @param moment for {@link io.tempo.querier.job.SearchTask#since}, to find what arrives later; 0 if
  *     that is not known
  */
-record SearchAnswer(List<TraceMatch> traces, QueryWork work, long moment) {}
+public record SearchAnswer(List<TraceMatch> traces, QueryWork work, long moment) {}

@@ -1,7 +1,7 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.BlockList;
+import io.tempo.core.storage.blocks.BlockList;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

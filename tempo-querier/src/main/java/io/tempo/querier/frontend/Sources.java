@@ -6,9 +6,9 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
-import io.tempo.core.storage.BlockList;
-import io.tempo.core.storage.KnownBlocks;
-import io.tempo.core.storage.TenantBlocks;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.KnownBlocks;
+import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Scope;
 
 import java.time.Instant;
@@ -22,7 +22,7 @@ import java.util.function.Predicate;
  * the blocks in object storage. Each span that was acknowledged before {@link #open} is in exactly
  * one of them.
  */
-final class Sources implements AutoCloseable {
+public final class Sources implements AutoCloseable {
 
     /** Blocks are not written, copied and merged faster than so many views are opened. */
     private static final int MOST_VIEWS = 5;
@@ -85,17 +85,17 @@ final class Sources implements AutoCloseable {
     }
 
     /** Recent parts in this process that count. */
-    List<RecentPart> recent() {
+    public List<RecentPart> recent() {
         return places.parts();
     }
 
     /** Partitions of the span log to ask for what is in none of the blocks. */
-    List<Scope.Partitions> partitions() {
+    public List<Scope.Partitions> partitions() {
         return places.partitions();
     }
 
     /** Live blocks in object storage that count. */
-    List<BlockMeta> blocks() {
+    public List<BlockMeta> blocks() {
         return places.blocks();
     }
 
@@ -103,7 +103,7 @@ final class Sources implements AutoCloseable {
      * All that is known to be missing here: blocks that are damaged or that the list may lack, and
      * recent data nobody can ask for.
      */
-    List<String> missing() {
+    public List<String> missing() {
         List<String> missing = new ArrayList<>(known.missing());
         missing.addAll(places.missing());
         return missing;
@@ -133,7 +133,7 @@ final class Sources implements AutoCloseable {
     }
 
     /** All that was listed, compacted blocks included. */
-    TenantBlocks listed() {
+    public TenantBlocks listed() {
         return known.blocks();
     }
 

@@ -13,7 +13,7 @@ import java.util.List;
  * @param unreadable what is wrong with blocks that could not be asked; empty if all could
  * @param work what was done for it
  */
-record TraceAnswer(
+public record TraceAnswer(
         TracesData trace,
         boolean tooLarge,
         boolean isFiltered,

@@ -9,12 +9,12 @@ import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
 
 /** Turns traces that were put together into columns, so that queries can be asked of them. */
-final class TraceColumns {
+public final class TraceColumns {
 
     private TraceColumns() {}
 
     /** A trace as columns, its spans in the order of the trace. */
-    static SpanColumns of(TracesData trace) {
+    public static SpanColumns of(TracesData trace) {
         byte[] bytes = trace.toByteArray();
         SpanColumnsBuilder builder = new SpanColumnsBuilder();
         OtlpColumnAppender appender = new OtlpColumnAppender(builder, 0);

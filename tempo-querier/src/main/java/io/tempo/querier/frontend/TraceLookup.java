@@ -10,8 +10,8 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TraceCombiner;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
-import io.tempo.core.storage.CompactedBlock;
-import io.tempo.core.storage.TenantBlocks;
+import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SpanFilter;
@@ -36,7 +36,7 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /** Finds the parts of traces wherever they lie, and puts them together. Thread-safe. */
-final class TraceLookup {
+public final class TraceLookup {
 
     private static final int DEFAULT_BLOCKS_PER_JOB = 30;
 
@@ -98,7 +98,7 @@ final class TraceLookup {
      * @param isCut whether it had more spans than an outline may have
      * @param unreadable what is wrong with data that could not be asked
      */
-    record Outlined(TraceOutline outline, boolean isCut, List<String> unreadable) {}
+    public record Outlined(TraceOutline outline, boolean isCut, List<String> unreadable) {}
 
     /** A place to go on reading an outline at. */
     private record OutlineRest(TraceShard shard, SpanPlace begin) {}

@@ -9,10 +9,10 @@ import io.tempo.core.model.TraceId;
  * @param endNanos only blocks that start at or before this are looked into
  * @param maxBytes how large the trace may become; beyond it is cut. 0: no limit
  */
-record TraceQuery(TraceId id, Where where, long startNanos, long endNanos, long maxBytes) {
+public record TraceQuery(TraceId id, Where where, long startNanos, long endNanos, long maxBytes) {
 
     /** Which data is looked at. */
-    enum Where {
+    public enum Where {
         EVERYWHERE,
         RECENT_ONLY,
         BLOCKS_ONLY

@@ -1,5 +1,5 @@
 /**
- * The public query API: reads parameters, checks them against limits, asks the querier, and writes
- * answers in the forms that clients of Tempo read. It knows HTTP; the querier behind it does not.
+ * The query-frontend: plans a query as jobs, queues them for queriers, and merges their results. It
+ * does not depend on {@code querier.api}, which holds HTTP and the response formats.
  */
 package io.tempo.querier.frontend;

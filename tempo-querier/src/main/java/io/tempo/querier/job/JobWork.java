@@ -1,6 +1,6 @@
 package io.tempo.querier.job;
 
-import io.tempo.core.search.SearchStats;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import java.util.List;
 import java.util.UUID;

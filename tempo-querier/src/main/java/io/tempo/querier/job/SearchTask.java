@@ -4,13 +4,13 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.SearchExecutor;
 import io.tempo.core.search.SearchRequest;
-import io.tempo.core.search.SearchStats;
 import io.tempo.core.search.TagSearch;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TraceSearch;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import java.util.Map;
 import java.util.Objects;

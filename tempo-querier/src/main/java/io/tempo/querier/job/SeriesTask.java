@@ -1,8 +1,8 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.search.SearchStats;
 import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.PartialSeries;

@@ -1,7 +1,7 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.search.SearchStats;
+import io.tempo.core.traceql.engine.SearchStats;
 
 /** One job's answer in the making. For one thread. */
 public interface TableVisitor {

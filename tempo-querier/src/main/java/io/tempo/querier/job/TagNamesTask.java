@@ -3,8 +3,8 @@ package io.tempo.querier.job;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.search.SearchRequest;
-import io.tempo.core.search.SearchStats;
 import io.tempo.core.search.TagNames;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import java.util.Set;
 

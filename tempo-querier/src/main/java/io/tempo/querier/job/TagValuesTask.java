@@ -2,9 +2,9 @@ package io.tempo.querier.job;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.search.SearchRequest;
-import io.tempo.core.search.SearchStats;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.engine.SearchStats;
 
 /**
  * The values of a tag.

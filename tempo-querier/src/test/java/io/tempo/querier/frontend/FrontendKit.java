@@ -3,15 +3,15 @@ package io.tempo.querier.frontend;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockLineage;
-import io.tempo.core.block.BlockMerger;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
+import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.config.ConfigLoader;
 import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TenantId;
@@ -22,18 +22,19 @@ import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.search.TypedValue;
 import io.tempo.core.server.MemoryBudget;
-import io.tempo.core.storage.BlockList;
-import io.tempo.core.storage.BlockListPoller;
-import io.tempo.core.storage.BlockStore;
-import io.tempo.core.storage.CompactedBlock;
-import io.tempo.core.storage.MemoryObjectStore;
-import io.tempo.core.storage.PollSettings;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockListPoller;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.GoldenSpans;
+import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.Traces;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.api.ProtoJson;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
@@ -117,7 +118,7 @@ public final class FrontendKit {
         this(1L << 30, yaml);
     }
 
-    FrontendKit(long answerBytes, String... yaml) throws IOException {
+    public FrontendKit(long answerBytes, String... yaml) throws IOException {
         this(new RecentSource.InProcess(new NothingRecent()), answerBytes, yaml);
         for (int b = 0; b < BLOCKS; b++) {
             list(b);
@@ -267,11 +268,11 @@ public final class FrontendKit {
     }
 
     /** A query that somebody waits for until {@code gone}. */
-    static QueryContext query(AtomicBoolean gone, Duration timeout) {
+    public static QueryContext query(AtomicBoolean gone, Duration timeout) {
         return query("single-tenant", gone, timeout);
     }
 
-    static QueryContext query(String tenant, AtomicBoolean gone, Duration timeout) {
+    public static QueryContext query(String tenant, AtomicBoolean gone, Duration timeout) {
         return new QueryContext(
                 caller(tenant, gone),
                 QueryContext.Operation.SEARCH,
@@ -281,12 +282,12 @@ public final class FrontendKit {
     }
 
     /** Somebody who waits until {@code gone}, and has an answer as soon as it is there. */
-    static Caller caller(String tenant, AtomicBoolean gone) {
+    public static Caller caller(String tenant, AtomicBoolean gone) {
         return new Caller(
                 List.of(new TenantId(tenant)), gone::get, CompletableFuture.completedFuture(null));
     }
 
-    static QueryContext query() {
+    public static QueryContext query() {
         return query(new AtomicBoolean(), Duration.ZERO);
     }
 

@@ -6,7 +6,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.BlockList;
+import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 

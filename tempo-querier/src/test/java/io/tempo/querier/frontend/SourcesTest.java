@@ -13,12 +13,12 @@ import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.RecentData;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
-import io.tempo.core.storage.BlockList;
-import io.tempo.core.storage.BlockListPoller;
-import io.tempo.core.storage.BlockStore;
-import io.tempo.core.storage.MemoryObjectStore;
-import io.tempo.core.storage.PollSettings;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockListPoller;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.testing.FaultyObjectStore;
+import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.querier.job.StoredBlocks;
 

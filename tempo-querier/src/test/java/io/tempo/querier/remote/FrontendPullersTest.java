@@ -7,9 +7,9 @@ import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
-import io.tempo.core.config.Config;
 import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.config.QuerierConfig;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestServers;
@@ -80,7 +80,7 @@ final class FrontendPullersTest {
     private FrontendPullers querier(int maxConcurrent, int perFrontend, JobRunner runner)
             throws IOException {
         GrpcClientConfig config =
-                Config.fromYaml("{}").querier().frontendWorker().grpcClientConfig();
+                ConfigLoader.fromYaml("{}").querier().frontendWorker().grpcClientConfig();
         FrontendPullers pullers =
                 new FrontendPullers(
                         new FrontendPullers.Settings(
@@ -224,7 +224,7 @@ final class FrontendPullersTest {
         // Another querier does the rest; none of the jobs was given twice.
         Endpoint again = serve(first);
         GrpcClientConfig config =
-                Config.fromYaml("{}").querier().frontendWorker().grpcClientConfig();
+                ConfigLoader.fromYaml("{}").querier().frontendWorker().grpcClientConfig();
         GrpcChannels channels = GrpcChannels.of("test", config);
         open.add(channels);
         try (JobPuller other =
@@ -286,7 +286,7 @@ final class FrontendPullersTest {
 
     private void open(String address) throws IOException {
         QuerierConfig config =
-                Config.fromYaml(
+                ConfigLoader.fromYaml(
                                 "querier: {frontend_worker: {frontend_address: %s}}"
                                         .formatted(address))
                         .querier();

@@ -6,8 +6,8 @@ import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
-import io.tempo.core.config.Config;
 import io.tempo.core.config.GrpcClientConfig;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.core.testing.Eventually;
@@ -48,7 +48,7 @@ final class JobServerTest {
         server = builder.build();
         server.start().join();
         GrpcClientConfig config =
-                Config.fromYaml("{}").querier().frontendWorker().grpcClientConfig();
+                ConfigLoader.fromYaml("{}").querier().frontendWorker().grpcClientConfig();
         channels = GrpcChannels.of("test", config);
         querier =
                 new JobPuller(

@@ -7,7 +7,7 @@ import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
-import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.core.testing.TestServers;
@@ -64,7 +64,7 @@ final class LargeTracesTest {
                                 "test",
                                 2,
                                 0,
-                                Config.fromYaml("")
+                                ConfigLoader.fromYaml("")
                                         .querier()
                                         .frontendWorker()
                                         .grpcClientConfig()
@@ -77,7 +77,7 @@ final class LargeTracesTest {
     private GrpcChannels channels() throws Exception {
         GrpcChannels channels =
                 GrpcChannels.of(
-                        "test", Config.fromYaml("").querier().frontendWorker().grpcClientConfig());
+                        "test", ConfigLoader.fromYaml("").querier().frontendWorker().grpcClientConfig());
         open.add(channels);
         return channels;
     }
@@ -175,7 +175,7 @@ final class LargeTracesTest {
                                 never,
                                 never,
                                 never,
-                                Config.fromYaml("")
+                                ConfigLoader.fromYaml("")
                                         .querier()
                                         .frontendWorker()
                                         .grpcClientConfig()

@@ -8,8 +8,8 @@ import com.linecorp.armeria.server.ServerBuilder;
 
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanCopier;
-import io.tempo.core.config.Config;
 import io.tempo.core.config.GrpcClientConfig;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.server.GrpcChannels;
@@ -128,7 +128,7 @@ abstract class LiveStoresFixture {
     }
 
     private static GrpcClientConfig config(int maxSend) {
-        return Config.fromYaml(
+        return ConfigLoader.fromYaml(
                         "live_store_client: {grpc_client_config: {max_send_msg_size: %d}}"
                                 .formatted(maxSend))
                 .liveStoreClient()

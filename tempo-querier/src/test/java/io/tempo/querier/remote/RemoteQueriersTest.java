@@ -7,8 +7,8 @@ import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
-import io.tempo.core.config.Config;
 import io.tempo.core.config.GrpcClientConfig;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.core.testing.Eventually;
@@ -99,7 +99,7 @@ final class RemoteQueriersTest {
     private JobPuller querier(JobRunner runner, int slots, int scans, int maxMessage)
             throws IOException {
         GrpcClientConfig config =
-                Config.fromYaml(
+                ConfigLoader.fromYaml(
                                 "querier: {frontend_worker: {grpc_client_config:"
                                         + " {max_send_msg_size: %d}}}".formatted(maxMessage))
                         .querier()
@@ -252,7 +252,7 @@ final class RemoteQueriersTest {
     @Test
     void aJobThatTheQuerierDoesNotTakeFailsItsQueryAndSaysWhy() throws Exception {
         GrpcClientConfig config =
-                Config.fromYaml(
+                ConfigLoader.fromYaml(
                                 "querier: {frontend_worker: {grpc_client_config:"
                                         + " {max_recv_msg_size: 2000}}}")
                         .querier()

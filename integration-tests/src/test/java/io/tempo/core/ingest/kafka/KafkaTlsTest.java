@@ -3,7 +3,7 @@ package io.tempo.core.ingest.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.config.ConfigLoader;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.SharedBroker;
 
 import org.apache.kafka.clients.admin.Admin;

@@ -3,8 +3,8 @@ package io.tempo.core.ingest.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
-import io.tempo.core.config.Config;
 import io.tempo.core.config.IngestConfig;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.KafkaBroker;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
@@ -64,7 +64,7 @@ class PartitionOwnersTest {
     }
 
     private IngestConfig.Kafka kafkaAt(String address, String... more) {
-        return Config.fromYaml(
+        return ConfigLoader.fromYaml(
                         "ingest: {kafka: {address: %s, topic: %s, %s}}"
                                 .formatted(address, topic, String.join(", ", more)))
                 .ingest()

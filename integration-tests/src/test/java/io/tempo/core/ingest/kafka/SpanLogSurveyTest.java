@@ -2,8 +2,8 @@ package io.tempo.core.ingest.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.config.Config;
 import io.tempo.core.config.IngestConfig;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -43,7 +43,7 @@ class SpanLogSurveyTest {
     }
 
     private IngestConfig.Kafka kafka(String topic) {
-        return Config.fromYaml(
+        return ConfigLoader.fromYaml(
                         "ingest: {kafka: {address: %s, topic: %s}}"
                                 .formatted(broker.address(), topic))
                 .ingest()

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.storage.ForbiddenObjectException;
 import io.tempo.core.storage.ObjectOutput;
-import io.tempo.core.storage.SharedState;
 import io.tempo.core.storage.UnsupportedConditionException;
+import io.tempo.core.storage.lease.SharedState;
 import io.tempo.core.testing.S3Faults;
 import io.tempo.core.testing.S3Faults.Refusal;
 import io.tempo.core.testing.S3Faults.Request;

@@ -2,8 +2,8 @@ package io.tempo.core.storage.s3;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.config.ConfigLoader;
 import io.tempo.core.config.S3Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.S3TestServer;
 
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.tempo.core.traceql.engine;
 
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.ArrayValue;
-import io.tempo.core.config.GoDuration;
+import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.core.traceql.Status;

@@ -1,7 +1,6 @@
 package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.search.SearchStats;
 import io.tempo.core.traceql.Hints;
 import io.tempo.core.traceql.MetricsExpression;
 import io.tempo.core.traceql.MetricsExpression.MetricsConstant;
@@ -13,6 +12,7 @@ import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.QueryBody;
 import io.tempo.core.traceql.TraceQlException;
+import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.core.traceql.engine.TableEvaluation;
 
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.tempo.core.ingest.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,11 +43,11 @@ class BlocksKnownTest {
     void blocksAreKnownAfterThreePolls() {
         assertThat(
                         BlocksKnown.untilKnown(
-                                Config.fromYaml("storage: {trace: {blocklist_poll: 1m}}")))
+                                ConfigLoader.fromYaml("storage: {trace: {blocklist_poll: 1m}}")))
                 .hasMinutes(3);
         assertThat(
                         BlocksKnown.untilKnown(
-                                Config.fromYaml("storage: {trace: {blocklist_poll: 0s}}")))
+                                ConfigLoader.fromYaml("storage: {trace: {blocklist_poll: 0s}}")))
                 .hasMinutes(15);
     }
 }

@@ -3,8 +3,8 @@ package io.tempo.core.ingest.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.config.Config;
 import io.tempo.core.config.IngestConfig;
+import io.tempo.core.config.loader.ConfigLoader;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ConsumerGroupsTest {
 
     private static IngestConfig.Kafka kafka(String group) {
-        return Config.fromYaml("ingest: {kafka: {consumer_group: '%s'}}".formatted(group))
+        return ConfigLoader.fromYaml("ingest: {kafka: {consumer_group: '%s'}}".formatted(group))
                 .ingest()
                 .kafka();
     }

@@ -2,8 +2,8 @@ package io.tempo.core.ingest.kafka;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.config.ConfigLoader;
 import io.tempo.core.config.IngestConfig;
+import io.tempo.core.config.loader.ConfigLoader;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

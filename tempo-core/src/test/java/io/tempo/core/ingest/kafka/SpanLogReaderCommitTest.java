@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.config.Config;
 import io.tempo.core.config.IngestConfig;
+import io.tempo.core.config.loader.ConfigLoader;
 
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.MockConsumer;
@@ -58,7 +58,7 @@ class SpanLogReaderCommitTest {
 
     private SpanLogReader reader(Member member) {
         IngestConfig.Kafka kafka =
-                Config.fromYaml("ingest: {kafka: {address: localhost:1, topic: log}}")
+                ConfigLoader.fromYaml("ingest: {kafka: {address: localhost:1, topic: log}}")
                         .ingest()
                         .kafka();
         SpanLogReader reader =

@@ -2,7 +2,7 @@ package io.tempo.core.ingest.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.BatchDamage;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
@@ -188,7 +188,7 @@ class UnreadableBatchTest {
 
     private static Map<String, Object> probeSettings() {
         return UnreadableBatch.probe(
-                Config.fromYaml("ingest: {kafka: {address: '" + BROKER.address() + "'}}")
+                ConfigLoader.fromYaml("ingest: {kafka: {address: '" + BROKER.address() + "'}}")
                         .ingest()
                         .kafka());
     }

@@ -1,8 +1,8 @@
 package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.block.BlockReader;
-import io.tempo.core.search.SearchStats;
 import io.tempo.core.testing.LoadBlocks;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
-import io.tempo.core.search.SearchStats;
 import io.tempo.core.testing.GoldenSpans;
 import io.tempo.core.testing.RandomSpans;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
+import io.tempo.core.traceql.engine.SearchStats;
 
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;

@@ -1,0 +1,221 @@
+package io.tempo.core.block.merge;
+
+import static java.util.Objects.requireNonNull;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.block.BlockSchema;
+import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.BlockWriter;
+import io.tempo.core.parquet.RowMerge;
+import io.tempo.core.parquet.RowOrder;
+import io.tempo.core.parquet.RowSource;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+
+/**
+ * Merges blocks into one: parts of a trace that are in several of them become one trace, with the
+ * root, the times and the tree of the whole; spans that are there twice are kept once.
+ *
+ * <p>Rows are never put together where that can be avoided: columns are merged one after the other,
+ * texts stay ids, and of a trace that is in several blocks only what is said of it as a whole is
+ * worked out anew.
+ *
+ * <p>All objects of the merged block but its {@code meta.json} are written; whoever {@linkplain
+ * io.tempo.core.storage.blocks.BlockStore#publish publishes} that makes the block exist. Not
+ * thread-safe.
+ */
+public final class BlockMerger {
+
+    /** Begins a block. */
+    @FunctionalInterface
+    public interface Output {
+        BlockWriter create(BlockSpec spec) throws IOException;
+    }
+
+    /**
+     * What has become of the inputs.
+     *
+     * @param meta of the merged block; null if no trace stays, and then there is no block
+     * @param joinedTraces traces of which several inputs had a part
+     * @param droppedTraces traces that the filter dropped
+     * @param duplicateSpans spans that were there twice
+     */
+    public record Merged(
+            BlockMeta meta, long joinedTraces, long droppedTraces, long duplicateSpans) {}
+
+    /** Enough for row groups of the usual size. */
+    public static final long DEFAULT_MEMORY_BYTES = 192 << 20;
+
+    private static final int MOST_READ_AHEAD_BYTES = 8 << 20;
+
+    private final BlockSpec spec;
+    private final TraceFilter filter;
+    private final Output output;
+    private final long memoryBytes;
+    private final BlockSchema schema;
+    private final RowMerge rows;
+    private BlockWriter block;
+    private long joinedTraces;
+    private long droppedTraces;
+    private long duplicateSpans;
+
+    /**
+     * @param spec of the merged block, with its {@linkplain BlockSpec#withLineage lineage}
+     * @param filter says which traces go; null if all stay
+     * @param output where the block goes
+     * @param memoryBytes heap that a merge may take, about; with less, row groups get smaller. A
+     *     single trace that needs more takes what it needs
+     */
+    public BlockMerger(BlockSpec spec, TraceFilter filter, Output output, long memoryBytes) {
+        this.spec = requireNonNull(spec, "spec");
+        requireNonNull(spec.lineage(), "lineage");
+        this.filter = filter;
+        this.output = requireNonNull(output, "output");
+        this.memoryBytes = memoryBytes;
+        this.schema = BlockSchema.of(spec.version(), spec.dedicatedColumns());
+        this.rows = new RowMerge(schema.parquet(), schema.options(), JoinedRows.joining(schema));
+    }
+
+    /** Likewise, with {@link #DEFAULT_MEMORY_BYTES}. */
+    public BlockMerger(BlockSpec spec, TraceFilter filter, Output output) {
+        this(spec, filter, output, DEFAULT_MEMORY_BYTES);
+    }
+
+    /**
+     * Merges.
+     *
+     * @param inputs at least one; one alone is rewritten. The root of a trace with several is that
+     *     of the last input that has one
+     * @throws DamagedInputException if an input cannot be read
+     * @throws InterruptedIOException if the thread is interrupted
+     * @throws IOException if the merged block cannot be written
+     */
+    public Merged merge(List<BlockReader> inputs) throws IOException {
+        List<MergeInput> open = new ArrayList<>();
+        for (BlockReader input : inputs) {
+            open.add(new MergeInput(input, spec, schema, filter));
+        }
+        try {
+            while (true) {
+                MergeInput apart = apart(open);
+                if (apart != null) {
+                    apart.copyRowGroup(block());
+                    continue;
+                }
+                MergePlan plan =
+                        MergePlan.next(open, spec.rowGroupBytes(), memoryBytes, filter != null);
+                if (plan.ranges.isEmpty()) {
+                    break;
+                }
+                droppedTraces += plan.dropped;
+                joinedTraces += plan.joined;
+                if (plan.traces > 0) {
+                    write(plan);
+                }
+            }
+            BlockMeta meta = block == null ? null : block.finish();
+            return new Merged(meta, joinedTraces, droppedTraces, duplicateSpans);
+        } finally {
+            if (block != null) {
+                block.close();
+            }
+        }
+    }
+
+    /**
+     * An input whose next row group can be copied as it is: no other has traces among those of it,
+     * and it is not so small that it is better joined with what follows.
+     */
+    private MergeInput apart(List<MergeInput> inputs) throws IOException {
+        MergeInput first = null;
+        for (MergeInput input : inputs) {
+            if (input.load() && (first == null || input.isBefore(first))) {
+                first = input;
+            }
+        }
+        if (first == null
+                || !first.hasWholeRowGroup()
+                || (inputs.size() > 1 && first.rowGroupSize() < spec.rowGroupBytes() / 2.0)) {
+            return null;
+        }
+        for (MergeInput input : inputs) {
+            if (input != first && input.load() && !first.endsBefore(input)) {
+                return null;
+            }
+        }
+        return first;
+    }
+
+    private BlockWriter block() throws IOException {
+        if (block == null) {
+            block = output.create(spec);
+        }
+        return block;
+    }
+
+    private void write(MergePlan plan) throws IOException {
+        List<RowSource> sources = new ArrayList<>();
+        long readAhead = Math.min(MOST_READ_AHEAD_BYTES, memoryBytes / 4 / plan.ranges.size());
+        for (MergePlan.Range range : plan.ranges) {
+            sources.add(range.input.rows(range.rowGroup, range.fromRow, range.toRow, readAhead));
+        }
+        try {
+            write(plan, sources);
+        } catch (RowMerge.SourceException e) {
+            throw plan.ranges.get(e.source()).input.damaged(e.getCause());
+        }
+    }
+
+    private void write(MergePlan plan, List<RowSource> sources) throws IOException {
+        JoinedTraces joined = null;
+        BitSet together = new BitSet();
+        if (filter != null) {
+            for (int t = 0; t < plan.traces; t++) {
+                together.set(t, plan.parts(t) > 1);
+            }
+        } else if (plan.joined > 0) {
+            joined = JoinedTraces.read(schema, plan, sources);
+            together = joined.withRepeatedSpans();
+        }
+        BitSet dropped = new BitSet();
+        int assembledSource = sources.size();
+        if (!together.isEmpty()) {
+            AssembledTraces assembled = AssembledTraces.read(plan, together);
+            duplicateSpans += assembled.duplicateSpans();
+            dropped = filter == null ? dropped : assembled.dropped(filter);
+            droppedTraces += dropped.cardinality();
+            sources.add(assembled.rows(schema));
+        }
+        RowOrder order = new RowOrder();
+        long[] ids = new long[2 * plan.traces];
+        int assembledRow = 0;
+        for (int t = 0; t < plan.traces; t++) {
+            int part = plan.partStart[t];
+            if (together.get(t)) {
+                if (dropped.get(assembledRow++)) {
+                    continue;
+                }
+                order.add(assembledSource, assembledRow - 1);
+            } else if (plan.parts(t) == 1) {
+                order.add(plan.partRange[part], plan.partRow[part]);
+            } else {
+                order.join(plan.partRange[part], plan.partRow[part]);
+                while (++part < plan.partStart[t + 1]) {
+                    order.joinFurther(plan.partRange[part], plan.partRow[part]);
+                }
+            }
+            ids[2 * order.rows() - 2] = plan.ids[2 * t];
+            ids[2 * order.rows() - 1] = plan.ids[2 * t + 1];
+        }
+        if (order.rows() == 0) {
+            return;
+        }
+        RowSource joinedRows = order.joinedRows() == 0 ? null : joined.rows(together);
+        block().addRowGroup(out -> rows.write(out, sources, order, joinedRows), ids, order.rows());
+    }
+}

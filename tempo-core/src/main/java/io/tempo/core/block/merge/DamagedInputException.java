@@ -1,0 +1,37 @@
+package io.tempo.core.block.merge;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockSource;
+
+import java.io.IOException;
+import java.util.UUID;
+
+/** A block that was to be merged cannot be read. The others of the merge are not to blame. */
+public final class DamagedInputException extends IOException {
+
+    private static final long serialVersionUID = 1L;
+
+    private final UUID block;
+
+    /**
+     * @param cause says what cannot be read, and why; may be a failure of the object store that
+     *     passes
+     */
+    DamagedInputException(BlockMeta block, IOException cause) {
+        super(message(block, cause.getMessage()), cause);
+        this.block = block.blockId();
+    }
+
+    /** What is read page by page does not know whose file it is. */
+    private static String message(BlockMeta block, String cause) {
+        String name = block.tenantId() + "/" + block.blockId();
+        return cause != null && cause.contains(name)
+                ? cause
+                : name + "/" + BlockSource.DATA_OBJECT_NAME + ": " + cause;
+    }
+
+    /** The input that cannot be read. */
+    public UUID block() {
+        return block;
+    }
+}

@@ -1,0 +1,246 @@
+package io.tempo.core.block.merge;
+
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.block.BlockSchema;
+import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.BlockWriter;
+import io.tempo.core.block.RowGroupWeight;
+import io.tempo.core.block.RowRange;
+import io.tempo.core.block.SortedTraces;
+import io.tempo.core.parquet.FileRows;
+import io.tempo.core.parquet.LeafData;
+import io.tempo.core.parquet.RowGroupCopier;
+import io.tempo.core.parquet.RowMerge;
+import io.tempo.core.parquet.RowSource;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.BitSet;
+
+/**
+ * A block that is merged, and where in it the merge is. In memory are the ids and the sizes of the
+ * traces of one row group. For one thread.
+ */
+final class MergeInput {
+
+    private final BlockReader reader;
+    private final BlockSchema merged;
+    private final TraceFilter filter;
+    private final boolean hasSameColumns;
+    private final RowGroupCopier copier;
+
+    private int rowGroup = -1;
+    private int rows;
+    private int at;
+    private long[] ids;
+    private int[] spans;
+    private RowGroupWeight weight;
+
+    /** Traces that the filter drops, as far as this block has them; null if all stay. */
+    private BitSet dropped;
+
+    /**
+     * @param spec of the merged block
+     * @param merged its columns
+     * @param filter says which traces go; null if all stay
+     */
+    MergeInput(BlockReader reader, BlockSpec spec, BlockSchema merged, TraceFilter filter) {
+        this.reader = reader;
+        this.merged = merged;
+        this.filter = filter;
+        this.hasSameColumns =
+                reader.meta().version() == spec.version()
+                        && reader.meta().dedicatedColumns().equals(spec.dedicatedColumns())
+                        && reader.schema().hasLeavesOf(merged);
+        this.copier = reader.rowGroupCount() == 0 ? null : new RowGroupCopier(reader.file());
+    }
+
+    /**
+     * Makes sure that there is a trace. Has to be called first, and after {@link #next}.
+     *
+     * @return false at the end of the block
+     */
+    boolean load() throws IOException {
+        while (at == rows) {
+            if (rowGroup + 1 >= reader.rowGroupCount()) {
+                ids = null;
+                return false;
+            }
+            if (Thread.interrupted()) {
+                throw new InterruptedIOException("a merge was interrupted");
+            }
+            rowGroup++;
+            at = 0;
+            rows = reader.rows(rowGroup);
+            try {
+                read();
+            } catch (IOException e) {
+                throw damaged(e);
+            }
+        }
+        return true;
+    }
+
+    private void read() throws IOException {
+        RowRange range = reader.range(rowGroup, 0, rows);
+        ids = range.traceIds();
+        for (int i = 1; i < rows; i++) {
+            if (compare(ids, i - 1, ids, i) >= 0) {
+                throw range.damaged(
+                        range.schema.traceId, "does not ascend in row " + i + ", as ids must");
+            }
+        }
+        spans = spans(range);
+        weight = RowGroupWeight.of(range, spans, !hasSameColumns);
+        dropped = filter == null ? null : filter.dropped(reader.table(rowGroup));
+    }
+
+    /** How many spans each trace has. */
+    private static int[] spans(RowRange range) throws IOException {
+        int leaf = range.schema.serviceStatsSpanCount;
+        int[] spans = new int[range.rows()];
+        long total = 0;
+        if (range.mayHaveValues(leaf)) {
+            LeafData counts = range.read(leaf);
+            int[] start = range.starts(leaf, counts, 0, range.rows());
+            for (int row = 0; row < spans.length; row++) {
+                for (int i = start[row]; i < start[row + 1]; i++) {
+                    spans[row] += (int) Math.min(counts.numbers()[i], Integer.MAX_VALUE / 2);
+                }
+                total += spans[row];
+            }
+        }
+        if (total != range.file.values(range.rowGroup, range.schema.spanStart)) {
+            // Whoever wrote the file counted other than we do.
+            int[] start = range.structure().traceSpanStart();
+            for (int row = 0; row < spans.length; row++) {
+                spans[row] = start[row + 1] - start[row];
+            }
+        }
+        return spans;
+    }
+
+    /**
+     * Whether nothing of the next trace's row group was taken yet, and a copy of it may go into the
+     * merged block: it has the same columns, and the filter drops none of its traces.
+     */
+    boolean hasWholeRowGroup() {
+        return at == 0
+                && hasSameColumns
+                && copier.canCopy()
+                && (dropped == null || dropped.isEmpty());
+    }
+
+    /** What the traces of the row group add to the size of another one. */
+    double rowGroupSize() {
+        long sum = 0;
+        for (int row : spans) {
+            sum += row;
+        }
+        return weight.sizePerSpan() * sum;
+    }
+
+    /** Whether the next trace has a smaller id than that of another input. */
+    boolean isBefore(MergeInput other) {
+        return compare(ids, at, other.ids, other.at) < 0;
+    }
+
+    /**
+     * Whether all traces of the row group have smaller ids than the next trace of another input.
+     */
+    boolean endsBefore(MergeInput other) {
+        return compare(ids, rows - 1, other.ids, other.at) < 0;
+    }
+
+    /** Copies the row group into a block, and goes on behind it. */
+    void copyRowGroup(BlockWriter block) throws IOException {
+        try {
+            block.addRowGroup(out -> copier.copy(rowGroup, out), ids, rows);
+        } catch (RowMerge.SourceException e) {
+            throw damaged(e.getCause());
+        }
+        at = rows;
+    }
+
+    BlockReader reader() {
+        return reader;
+    }
+
+    int rowGroup() {
+        return rowGroup;
+    }
+
+    /** The trace's row in its row group. */
+    int row() {
+        return at;
+    }
+
+    long idHigh() {
+        return ids[2 * at];
+    }
+
+    long idLow() {
+        return ids[2 * at + 1];
+    }
+
+    /**
+     * What the trace adds to the size of a row group, as {@link io.tempo.core.block.RowGroupSizes}
+     * has it.
+     */
+    double size() {
+        return weight.size(spans[at]);
+    }
+
+    /** Heap bytes that merging the trace takes, about. */
+    double memoryBytes() {
+        return weight.memoryBytes(spans[at]);
+    }
+
+    int spans() {
+        return spans[at];
+    }
+
+    /** Whether the filter drops the trace, if other blocks have nothing of it. */
+    boolean isDropped() {
+        return dropped != null && dropped.get(at);
+    }
+
+    void next() {
+        at++;
+    }
+
+    /** Compares ids of two traces. */
+    static int compare(long[] a, int i, long[] b, int j) {
+        int order = Long.compareUnsigned(a[2 * i], b[2 * j]);
+        return order != 0 ? order : Long.compareUnsigned(a[2 * i + 1], b[2 * j + 1]);
+    }
+
+    /**
+     * Some rows, in the columns of the merged block.
+     *
+     * @param readAheadBytes how much of the file is read at a time, about
+     */
+    RowSource rows(int group, int from, int to, long readAheadBytes) throws IOException {
+        if (hasSameColumns) {
+            return new FileRows(
+                    reader.range(group, from, to).file, group, from, to, readAheadBytes);
+        }
+        try {
+            SortedTraces traces = SortedTraces.of(reader.readRows(group, from, to));
+            if (traces.count() != to - from) {
+                throw new IOException(
+                        "%s: row group %d has traces without a span"
+                                .formatted(reader.meta().blockId(), group));
+            }
+            return new ColumnRows(traces, merged);
+        } catch (IOException e) {
+            throw damaged(e);
+        }
+    }
+
+    IOException damaged(IOException cause) {
+        return cause instanceof InterruptedIOException
+                ? cause
+                : new DamagedInputException(reader.meta(), cause);
+    }
+}

@@ -1,0 +1,40 @@
+package io.tempo.core.config.schema;
+
+import java.math.BigDecimal;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Amounts of data as people write them: {@code 50GiB}, {@code 1.5 TB}, {@code 200G}, or a number of
+ * bytes.
+ */
+final class DataSize {
+
+    private static final Pattern FORM =
+            Pattern.compile("([0-9]{1,18}(?:\\.[0-9]{1,6})?) ?([kmgtp]?)(i?)b?");
+
+    private static final Map<String, Integer> POWERS =
+            Map.of("", 0, "k", 1, "m", 2, "g", 3, "t", 4, "p", 5);
+
+    private DataSize() {}
+
+    /**
+     * @return bytes
+     * @throws IllegalArgumentException saying what is wrong
+     */
+    static long parse(String text) {
+        Matcher size = FORM.matcher(text.toLowerCase(Locale.ROOT));
+        if (!size.matches() || (size.group(2).isEmpty() && !size.group(3).isEmpty())) {
+            throw new IllegalArgumentException("'" + text + "' is not a size");
+        }
+        BigDecimal unit = BigDecimal.valueOf(size.group(3).isEmpty() ? 1000 : 1024);
+        BigDecimal bytes =
+                new BigDecimal(size.group(1)).multiply(unit.pow(POWERS.get(size.group(2))));
+        if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
+            throw new IllegalArgumentException("'" + text + "' is more than any disk has");
+        }
+        return bytes.longValue();
+    }
+}

@@ -1,0 +1,56 @@
+package io.tempo.core.config.schema;
+
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A document whose references to the environment have been looked up. Each value stands behind a
+ * mark until YAML has been read, so that no value is taken for YAML where the document has text.
+ *
+ * @param marked the document
+ * @param values by the numbers of their marks
+ */
+public record ExpandedText(String marked, Marks marks, List<String> values) {
+
+    /** A document without references. */
+    public static ExpandedText of(String text) {
+        return new ExpandedText(text, Marks.notIn(text, List.of()), List.of());
+    }
+
+    /** Whether a part of the document has values in it. */
+    boolean hasValues(String part) {
+        return marks.isIn(part);
+    }
+
+    /** A part of the document with its values. */
+    public String fill(String part) {
+        return marks.fill(part, values);
+    }
+
+    /**
+     * The document with those values as part of it that stand alone in a line and are blocks of
+     * keys or list items themselves.
+     */
+    ExpandedText withBlocks() {
+        if (values.isEmpty()) {
+            return this;
+        }
+        Pattern alone =
+                Pattern.compile(
+                        "(?m)^([ \\t]*)("
+                                + marks.open()
+                                + ".."
+                                + marks.pad()
+                                + "*)(?=[ \\t\\r]*$)");
+        String text =
+                alone.matcher(marked)
+                        .replaceAll(
+                                line -> {
+                                    String value = line.group(1) + fill(line.group(2));
+                                    boolean block = YamlDocument.isBlock(value);
+                                    return Matcher.quoteReplacement(block ? value : line.group());
+                                });
+        return new ExpandedText(text, marks, values);
+    }
+}

@@ -1,0 +1,220 @@
+package io.tempo.core.storage.blocks;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TenantId;
+
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * What this process knows of the blocks of all tenants: what was polled last, and on top of it what
+ * this process has itself added and removed since. Its own changes are seen at once, and are
+ * applied again to a poll's result if that may not have seen them. Thread-safe; answers are
+ * snapshots.
+ */
+public final class BlockList {
+
+    /**
+     * A poll may see less than the one before: one that reads the index that another process has
+     * written, after one that has listed the blocks itself.
+     */
+    private static final Duration REMEMBERED = Duration.ofHours(1);
+
+    private final Clock clock;
+    private final Map<TenantId, State> tenants = new ConcurrentHashMap<>();
+
+    /** Null while nobody polls: then there is no more than what this process adds. */
+    private volatile PollAges ages;
+
+    private volatile Refresh refresh = (tenant, gone) -> {};
+
+    /** Looks for a tenant's blocks now, if the list still has some that are gone. */
+    interface Refresh {
+        void refresh(TenantId tenant, Set<UUID> gone) throws IOException;
+    }
+
+    /**
+     * @param damaged what is wrong with blocks that the last poll had to leave out
+     * @param changes of this process since that poll, and for a while before
+     */
+    private record State(TenantBlocks blocks, List<String> damaged, List<Change> changes) {
+        static final State NONE = new State(TenantBlocks.NONE, List.of(), List.of());
+
+        boolean hasBlocks() {
+            return !blocks.isEmpty() || !damaged.isEmpty();
+        }
+    }
+
+    private record Change(
+            Instant time,
+            List<BlockMeta> added,
+            Set<UUID> removed,
+            List<CompactedBlock> compacted,
+            Set<UUID> compactedRemoved) {}
+
+    public BlockList(Clock clock) {
+        this.clock = clock;
+    }
+
+    /** Tenants that have blocks. */
+    public Set<TenantId> tenants() {
+        Set<TenantId> having = new HashSet<>();
+        tenants.forEach(
+                (tenant, state) -> {
+                    if (state.hasBlocks()) {
+                        having.add(tenant);
+                    }
+                });
+        return having;
+    }
+
+    /** Tenants that have blocks, or had some a while ago. */
+    Set<TenantId> polledTenants() {
+        return Set.copyOf(tenants.keySet());
+    }
+
+    /** The blocks of a tenant. */
+    public TenantBlocks blocks(TenantId tenant) {
+        return tenants.getOrDefault(tenant, State.NONE).blocks;
+    }
+
+    /** The blocks of a tenant, and what may be missing among them. */
+    public KnownBlocks known(TenantId tenant) {
+        // Before the blocks, which are at least as new then.
+        PollAges current = ages;
+        State state = tenants.getOrDefault(tenant, State.NONE);
+        List<String> missing = new ArrayList<>(state.damaged);
+        if (current != null) {
+            current.missing(tenant, clock.instant()).ifPresent(missing::add);
+        }
+        return new KnownBlocks(state.blocks, missing);
+    }
+
+    /** Says how old the results of polls are from now on. */
+    void aged(PollAges now) {
+        ages = now;
+    }
+
+    /** Says who finds out what there is. */
+    void refreshedBy(Refresh who) {
+        refresh = who;
+    }
+
+    /**
+     * Brings a tenant's list up to date, if it still has blocks that somebody could not read since
+     * they were deleted. Blocks that it has afterwards are there, and lack objects.
+     *
+     * @throws IOException if the store cannot be asked; the list stays as it is
+     */
+    public void refresh(TenantId tenant, Set<UUID> gone) throws IOException {
+        refresh.refresh(tenant, gone);
+    }
+
+    /** A block was written. */
+    public void add(TenantId tenant, BlockMeta block) {
+        update(tenant, List.of(block), Set.of(), List.of(), Set.of());
+    }
+
+    /**
+     * Blocks were written, and others became something else.
+     *
+     * @param added new live blocks; not added if they are also in one of the other collections
+     * @param removed blocks that are live no more
+     * @param compacted blocks that are now marked as compacted
+     * @param compactedRemoved compacted blocks that were deleted
+     */
+    public void update(
+            TenantId tenant,
+            Collection<BlockMeta> added,
+            Collection<UUID> removed,
+            Collection<CompactedBlock> compacted,
+            Collection<UUID> compactedRemoved) {
+        Change change =
+                new Change(
+                        clock.instant(),
+                        List.copyOf(added),
+                        Set.copyOf(removed),
+                        List.copyOf(compacted),
+                        Set.copyOf(compactedRemoved));
+        tenants.compute(
+                tenant,
+                (t, state) -> {
+                    State before = state == null ? State.NONE : state;
+                    List<Change> changes = new ArrayList<>(before.changes);
+                    changes.add(change);
+                    return new State(
+                            apply(before.blocks, List.of(change)),
+                            before.damaged,
+                            List.copyOf(changes));
+                });
+    }
+
+    /**
+     * Takes the result of a poll.
+     *
+     * @param damaged what is wrong with blocks that are not in the result, one text each
+     * @param asOf the result has seen all changes made before; own changes since then are applied
+     *     to it
+     */
+    void polled(TenantId tenant, TenantBlocks result, List<String> damaged, Instant asOf) {
+        tenants.compute(
+                tenant,
+                (t, state) -> {
+                    List<Change> remembered = new ArrayList<>();
+                    List<Change> since = new ArrayList<>();
+                    for (Change change : state == null ? List.<Change>of() : state.changes) {
+                        if (!change.time.isBefore(asOf.minus(REMEMBERED))) {
+                            remembered.add(change);
+                        }
+                        if (!change.time.isBefore(asOf)) {
+                            since.add(change);
+                        }
+                    }
+                    State now =
+                            new State(apply(result, since), damaged, List.copyOf(remembered));
+                    return now.hasBlocks() || !remembered.isEmpty() ? now : null;
+                });
+    }
+
+    private static TenantBlocks apply(TenantBlocks base, List<Change> changes) {
+        if (changes.isEmpty()) {
+            return base;
+        }
+        Map<UUID, BlockMeta> live = new LinkedHashMap<>();
+        for (BlockMeta meta : base.live()) {
+            live.put(meta.blockId(), meta);
+        }
+        for (BlockMeta meta : base.unmarked()) {
+            live.put(meta.blockId(), meta);
+        }
+        Map<UUID, CompactedBlock> compacted = new LinkedHashMap<>();
+        for (CompactedBlock block : base.compacted()) {
+            compacted.put(block.meta().blockId(), block);
+        }
+        for (Change change : changes) {
+            Set<UUID> gone = new HashSet<>(change.removed);
+            gone.addAll(change.compactedRemoved);
+            for (CompactedBlock block : change.compacted) {
+                gone.add(block.meta().blockId());
+                compacted.put(block.meta().blockId(), block);
+            }
+            for (BlockMeta meta : change.added) {
+                live.put(meta.blockId(), meta);
+            }
+            live.keySet().removeAll(gone);
+            compacted.keySet().removeAll(change.compactedRemoved);
+        }
+        return new TenantBlocks(live.values(), compacted.values());
+    }
+}

@@ -1,0 +1,244 @@
+package io.tempo.core.storage.blocks;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.Concurrently;
+import io.tempo.core.storage.ThreadPools;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Keeps a {@link BlockList} current: reads the index of each tenant, or lists its blocks and writes
+ * that index for others.
+ *
+ * <p>A block's meta is read once. A tenant that cannot be polled keeps its list; when more tenants
+ * fail than may, or all, the whole poll changes nothing. The list says for which tenants it is out
+ * of date. A block whose meta is damaged, or may not be read, is reported and left out; it does not
+ * keep the others from being found.
+ */
+public final class BlockListPoller implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BlockListPoller.class);
+
+    /** A poll that failed is made again after that, or after the interval if it is shorter. */
+    private static final Duration RETRY = Duration.ofSeconds(10);
+
+    /** As many failures one after the other are not taken for a hiccup any more. */
+    private static final int FAILURES = 3;
+
+    private final BlockStore store;
+    private final BlockList list;
+    private final PollSettings settings;
+    private final Predicate<TenantId> buildsIndex;
+    private final Clock clock;
+    private final PollMetrics metrics;
+    private final TenantPoll tenantPoll;
+    private ScheduledExecutorService scheduler;
+    private PollAges ages;
+    private volatile boolean polledOnce;
+    private volatile boolean closed;
+
+    /** Since the last poll that did not fail. */
+    private volatile int failures;
+
+    private volatile String lastFailure = "it has not been polled yet";
+
+    /**
+     * @param buildsIndex whether this process lists a tenant's blocks and writes its index in any
+     *     case, rather than only while no other one does
+     */
+    public BlockListPoller(
+            BlockStore store,
+            BlockList list,
+            PollSettings settings,
+            Predicate<TenantId> buildsIndex,
+            Clock clock,
+            MeterRegistry registry) {
+        this.store = store;
+        this.list = list;
+        this.settings = settings;
+        this.buildsIndex = buildsIndex;
+        this.clock = clock;
+        this.metrics = new PollMetrics(registry, clock);
+        this.tenantPoll = new TenantPoll(store, list, settings, clock, metrics);
+        this.ages = PollAges.none(settings.interval());
+        list.aged(ages);
+        list.refreshedBy(this::refresh);
+    }
+
+    /** Polls once, now, and then again and again on a thread of its own. */
+    public synchronized void start() {
+        pollAndReport();
+        scheduler =
+                Executors.newSingleThreadScheduledExecutor(
+                        Thread.ofPlatform().daemon().name("blocklist-poller").factory());
+        scheduleNext(scheduler);
+    }
+
+    private void scheduleNext(ScheduledExecutorService on) {
+        boolean soon = failures > 0 && RETRY.compareTo(settings.interval()) < 0;
+        Duration delay = soon ? RETRY : settings.interval();
+        try {
+            on.schedule(
+                    () -> {
+                        pollAndReport();
+                        scheduleNext(on);
+                    },
+                    delay.toMillis(),
+                    TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException closed) {
+            LOG.debug("the block list is not polled any more", closed);
+        }
+    }
+
+    /**
+     * Why the list cannot be relied on: no poll has succeeded yet, or several failed one after the
+     * other; empty if it can.
+     */
+    public Optional<String> unreadyReason() {
+        if (polledOnce && failures < FAILURES) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "the list of blocks in object storage is %s: %s"
+                        .formatted(polledOnce ? "out of date" : "not known", lastFailure));
+    }
+
+    private void pollAndReport() {
+        try {
+            poll();
+        } catch (IOException | RuntimeException | Error e) {
+            if (closed) {
+                LOG.debug("a poll of the block list was given up", e);
+                return;
+            }
+            LOG.error("polling the block list failed, the old list stays: {}", e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Polls all tenants once.
+     *
+     * @throws IOException if the tenants cannot be listed, or too many of them failed; nothing has
+     *     changed then
+     */
+    public synchronized void poll() throws IOException {
+        try {
+            pollTenants();
+            failures = 0;
+            polledOnce = true;
+        } catch (IOException | RuntimeException | Error e) {
+            lastFailure = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
+            failures = Math.min(failures + 1, FAILURES);
+            throw e;
+        }
+    }
+
+    private void pollTenants() throws IOException {
+        Timer.Sample sample = Timer.start();
+        Instant began = clock.instant();
+        List<TenantId> found = store.tenants();
+        Set<TenantId> tenants = new HashSet<>(found);
+        tenants.addAll(list.polledTenants());
+        Map<TenantId, TenantPoll.Result> results = new ConcurrentHashMap<>();
+        Concurrently.forEach(
+                tenants,
+                settings.tenantConcurrency(),
+                tenant -> {
+                    TenantPoll.Result result = pollTenant(tenant);
+                    if (result != null) {
+                        results.put(tenant, result);
+                    }
+                });
+        Set<TenantId> failed = new HashSet<>(tenants);
+        failed.removeAll(results.keySet());
+        boolean allFailed = results.isEmpty() && !failed.isEmpty();
+        if (allFailed || failed.size() > settings.tolerateTenantFailures()) {
+            throw new IOException(
+                    "%d of %d tenants could not be polled, at most %d may fail, and never all"
+                            .formatted(
+                                    failed.size(),
+                                    tenants.size(),
+                                    settings.tolerateTenantFailures()));
+        }
+        results.forEach(this::take);
+        ages = ages.polled(began, failed);
+        list.aged(ages);
+        metrics.polled(sample);
+    }
+
+    private void take(TenantId tenant, TenantPoll.Result result) {
+        forgetGone(tenant, result.blocks());
+        list.polled(tenant, result.blocks(), result.damaged(), result.asOf());
+        metrics.length(tenant, list.blocks(tenant).live().size());
+    }
+
+    /** Of those who ask at the same time for the same blocks, the first one polls. */
+    private synchronized void refresh(TenantId tenant, Set<UUID> gone) throws IOException {
+        if (!Collections.disjoint(list.blocks(tenant).ids(), gone)) {
+            take(tenant, tenantPoll.list(tenant));
+        }
+    }
+
+    /** Null if the tenant failed for good. */
+    private TenantPoll.Result pollTenant(TenantId tenant) {
+        for (int attempt = 0; ; attempt++) {
+            try {
+                return tenantPoll.poll(tenant, buildsIndex.test(tenant));
+            } catch (IOException | RuntimeException e) {
+                if (closed) {
+                    return null;
+                }
+                metrics.pollError(tenant);
+                if (attempt >= settings.tolerateConsecutiveErrors()) {
+                    LOG.error(
+                            "polling tenant {} failed, its old list of blocks stays: {}",
+                            tenant,
+                            e.getMessage(),
+                            e);
+                    return null;
+                }
+                LOG.warn("polling tenant {} failed, trying again: {}", tenant, e.getMessage());
+            }
+        }
+    }
+
+    /** Readers of blocks that have vanished are of no more use. */
+    private void forgetGone(TenantId tenant, TenantBlocks now) {
+        Set<UUID> gone = list.blocks(tenant).ids();
+        gone.removeAll(now.ids());
+        gone.forEach(block -> store.forget(tenant, block));
+    }
+
+    /** Stops polling; waits for a poll that is running, for a few seconds at most. */
+    @Override
+    public void close() {
+        closed = true;
+        ScheduledExecutorService running = scheduler;
+        if (running == null) {
+            return;
+        }
+        running.shutdownNow();
+        ThreadPools.awaitEnd(running, LOG, "a poll of the block list");
+    }
+}

@@ -1,0 +1,60 @@
+package io.tempo.core.storage.blocks;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockMetaJson;
+import io.tempo.core.block.BlockSink;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.ObjectStore;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.UUID;
+
+/** Puts the objects of a block into an object store. */
+final class StoredBlockSink implements BlockSink {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StoredBlockSink.class);
+
+    private final ObjectStore objects;
+    private final TenantId tenant;
+    private final UUID block;
+    private final Runnable published;
+    private CommittingStream last;
+
+    /**
+     * @param published is called when the block exists
+     */
+    StoredBlockSink(ObjectStore objects, TenantId tenant, UUID block, Runnable published) {
+        this.objects = objects;
+        this.tenant = tenant;
+        this.block = block;
+        this.published = published;
+    }
+
+    @Override
+    public OutputStream open(String name) throws IOException {
+        last = new CommittingStream(objects.create(BlockStore.key(tenant, block, name)));
+        return last;
+    }
+
+    @Override
+    public void publish(BlockMeta meta) throws IOException {
+        objects.put(BlockStore.key(tenant, block, META_OBJECT_NAME), BlockMetaJson.write(meta));
+        published.run();
+    }
+
+    @Override
+    public void giveUp() {
+        if (last == null) {
+            return;
+        }
+        try {
+            last.giveUp();
+        } catch (IOException e) {
+            LOG.warn("what was written of block {} is left behind: {}", block, e.getMessage());
+        }
+    }
+}

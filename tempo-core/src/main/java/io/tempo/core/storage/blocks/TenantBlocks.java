@@ -1,0 +1,106 @@
+package io.tempo.core.storage.blocks;
+
+import io.tempo.core.block.BlockMeta;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The blocks of one tenant at one moment, so that each span is in one live block: a block that
+ * another one {@linkplain BlockMeta#replaces replaces} is not live any more, whether or not it is
+ * marked yet. Immutable.
+ */
+public final class TenantBlocks {
+
+    /** No blocks. */
+    public static final TenantBlocks NONE = new TenantBlocks(List.of(), List.of());
+
+    private final List<BlockMeta> live;
+    private final List<BlockMeta> unmarked;
+    private final List<CompactedBlock> compacted;
+    private final Set<UUID> replaced;
+
+    /**
+     * Blocks as they are marked.
+     *
+     * @param live with a {@code meta.json}
+     * @param compacted with a {@code meta.compacted.json}
+     */
+    public TenantBlocks(Collection<BlockMeta> live, Collection<CompactedBlock> compacted) {
+        Set<UUID> merged = new HashSet<>();
+        for (BlockMeta meta : live) {
+            merged.addAll(meta.replaces());
+        }
+        List<BlockMeta> current = new ArrayList<>(live.size());
+        List<BlockMeta> past = new ArrayList<>();
+        for (BlockMeta meta : live) {
+            (merged.contains(meta.blockId()) ? past : current).add(meta);
+        }
+        this.live = List.copyOf(current);
+        this.unmarked = List.copyOf(past);
+        this.compacted = List.copyOf(compacted);
+        this.replaced = merged;
+    }
+
+    /** Blocks to be searched, in no particular order. */
+    public List<BlockMeta> live() {
+        return live;
+    }
+
+    /**
+     * Blocks that live ones have replaced and that are still to be marked as compacted. Outside of
+     * the moment in which that is done, somebody was stopped before it.
+     */
+    public List<BlockMeta> unmarked() {
+        return unmarked;
+    }
+
+    /** Blocks that others have replaced, or that are no more wanted. */
+    public List<CompactedBlock> compacted() {
+        return compacted;
+    }
+
+    /**
+     * Whether what was in a block is in a live one, or was left out of it on purpose. The block may
+     * have been deleted long ago.
+     */
+    public boolean isReplaced(UUID block) {
+        return replaced.contains(block);
+    }
+
+    public boolean isEmpty() {
+        return live.isEmpty() && unmarked.isEmpty() && compacted.isEmpty();
+    }
+
+    /** Ids of all blocks that are there, live or not. */
+    public Set<UUID> ids() {
+        Set<UUID> ids = new HashSet<>();
+        live.forEach(meta -> ids.add(meta.blockId()));
+        unmarked.forEach(meta -> ids.add(meta.blockId()));
+        compacted.forEach(block -> ids.add(block.meta().blockId()));
+        return ids;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof TenantBlocks blocks
+                && blocks.live.equals(live)
+                && blocks.unmarked.equals(unmarked)
+                && blocks.compacted.equals(compacted);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(live, unmarked, compacted);
+    }
+
+    @Override
+    public String toString() {
+        return "live " + live + ", unmarked " + unmarked + ", compacted " + compacted;
+    }
+}

@@ -1,0 +1,269 @@
+package io.tempo.core.storage.blocks;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.Concurrently;
+import io.tempo.core.storage.ForbiddenObjectException;
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectInfo;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** Finds out what blocks one tenant has. */
+final class TenantPoll {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TenantPoll.class);
+
+    /** More are needed only where others mark blocks all the time and do not say why. */
+    private static final int MOST_LISTINGS = 5;
+
+    private final BlockStore store;
+    private final BlockList list;
+    private final PollSettings settings;
+    private final Clock clock;
+    private final PollMetrics metrics;
+
+    /** When the index of each tenant was made that this process has read or written last. */
+    private final Map<TenantId, Instant> indexes = new ConcurrentHashMap<>();
+
+    /**
+     * What was found.
+     *
+     * @param damaged what is wrong with blocks that had to be left out, one text each
+     * @param asOf all changes made before are in it
+     */
+    record Result(TenantBlocks blocks, List<String> damaged, Instant asOf) {}
+
+    /** What several threads find. */
+    private static final class Found {
+        final List<BlockMeta> live = Collections.synchronizedList(new ArrayList<>());
+        final List<CompactedBlock> compacted = Collections.synchronizedList(new ArrayList<>());
+        final List<String> damaged = Collections.synchronizedList(new ArrayList<>());
+        final Queue<ForbiddenObjectException> forbidden = new ConcurrentLinkedQueue<>();
+    }
+
+    TenantPoll(
+            BlockStore store,
+            BlockList list,
+            PollSettings settings,
+            Clock clock,
+            PollMetrics metrics) {
+        this.store = store;
+        this.list = list;
+        this.settings = settings;
+        this.clock = clock;
+        this.metrics = metrics;
+    }
+
+    /**
+     * Finds out by the tenant's index, or by a listing.
+     *
+     * @param builds whether this process lists in any case. Otherwise it does so unless another one
+     *     has written the index since the last poll: who has stopped to do so may not come back
+     */
+    Result poll(TenantId tenant, boolean builds) throws IOException {
+        metrics.builder(tenant, builds);
+        if (!builds) {
+            try {
+                Instant before = indexes.get(tenant);
+                Result read = readIndex(tenant);
+                boolean renewed = before != null && !before.equals(indexes.get(tenant));
+                if (renewed || !settings.fallback()) {
+                    return read;
+                }
+                metrics.builder(tenant, true);
+            } catch (IOException e) {
+                metrics.indexError(tenant);
+                if (!settings.fallback()) {
+                    throw e;
+                }
+                LOG.warn("no index of tenant {}, listing its blocks: {}", tenant, e.getMessage());
+            }
+        }
+        Result found = list(tenant);
+        tidyUp(tenant, new TenantIndex(found.asOf, found.blocks));
+        return found;
+    }
+
+    private Result readIndex(TenantId tenant) throws IOException {
+        TenantIndex index = store.readIndex(tenant);
+        Instant oldest = clock.instant().minus(settings.staleTenantIndex());
+        if (!settings.staleTenantIndex().isZero() && index.createdAt().isBefore(oldest)) {
+            throw new IOException(
+                    "the index of tenant " + tenant + " is stale: made at " + index.createdAt());
+        }
+        indexes.put(tenant, index.createdAt());
+        metrics.index(tenant, index.createdAt());
+        // Its writer stamped it after listing the blocks; a listing takes at most about an
+        // interval.
+        return new Result(index.blocks(), List.of(), index.createdAt().minus(settings.interval()));
+    }
+
+    /**
+     * Lists the blocks of a tenant. That takes a while, in which others are merged: a listing may
+     * be too early for the merged block, and too late for those that it replaces. Then what was
+     * merged shows in a second one.
+     */
+    Result list(TenantId tenant) throws IOException {
+        TenantBlocks known = list.blocks(tenant);
+        for (int listing = 1; ; listing++) {
+            Instant before = clock.instant();
+            List<ObjectInfo> objects = store.objects().list(tenant.value() + '/');
+            Found found = metas(tenant, BlockStore.blockIds(tenant, objects), known);
+            TenantBlocks blocks = new TenantBlocks(found.live, found.compacted);
+            if (listing == MOST_LISTINGS || !mayLackSuccessors(known, blocks)) {
+                return new Result(blocks, List.copyOf(found.damaged), before);
+            }
+            known = blocks;
+        }
+    }
+
+    /** Whether blocks are live no more, and nothing says that a live one has their content. */
+    private static boolean mayLackSuccessors(TenantBlocks before, TenantBlocks now) {
+        Set<UUID> ended = before.ids();
+        ended.removeAll(now.ids());
+        now.compacted().forEach(block -> ended.add(block.meta().blockId()));
+        before.compacted().forEach(block -> ended.remove(block.meta().blockId()));
+        return !ended.stream().allMatch(now::isReplaced);
+    }
+
+    /** What is done for others: where it fails, what was found is as true. */
+    private void tidyUp(TenantId tenant, TenantIndex found) {
+        try {
+            store.writeIndex(tenant, found);
+            indexes.put(tenant, found.createdAt());
+            metrics.index(tenant, found.createdAt());
+        } catch (IOException e) {
+            metrics.indexError(tenant);
+            LOG.warn("the index of tenant {} could not be written: {}", tenant, e.getMessage());
+        }
+        if (found.blocks().isEmpty() && settings.deleteEmptyTenants()) {
+            try {
+                deleteLeftovers(tenant, found.createdAt());
+            } catch (IOException e) {
+                LOG.warn("not all is deleted of empty tenant {}: {}", tenant, e.getMessage());
+            }
+        }
+    }
+
+    private Found metas(TenantId tenant, BlockStore.BlockIds ids, TenantBlocks known)
+            throws IOException {
+        Map<UUID, BlockMeta> knownLive = new HashMap<>();
+        known.live().forEach(meta -> knownLive.put(meta.blockId(), meta));
+        known.unmarked().forEach(meta -> knownLive.put(meta.blockId(), meta));
+        Map<UUID, CompactedBlock> knownCompacted = new HashMap<>();
+        for (CompactedBlock block : known.compacted()) {
+            knownCompacted.put(block.meta().blockId(), block);
+        }
+
+        Found found = new Found();
+        Set<UUID> unknown = new HashSet<>();
+        for (UUID id : ids.live()) {
+            BlockMeta meta = knownLive.get(id);
+            if (meta != null) {
+                found.live.add(meta);
+            } else {
+                unknown.add(id);
+            }
+        }
+        for (Map.Entry<UUID, Instant> e : ids.compacted().entrySet()) {
+            UUID id = e.getKey();
+            if (knownCompacted.containsKey(id)) {
+                found.compacted.add(knownCompacted.get(id));
+            } else if (knownLive.containsKey(id)) {
+                found.compacted.add(new CompactedBlock(knownLive.get(id), clock.instant()));
+            } else {
+                unknown.add(id);
+            }
+        }
+        Concurrently.forEach(unknown, settings.concurrency(), id -> read(tenant, id, ids, found));
+        if (!found.forbidden.isEmpty() && found.live.isEmpty() && found.compacted.isEmpty()) {
+            throw found.forbidden.peek(); // it is not a few blocks that may not be read
+        }
+        return found;
+    }
+
+    private void read(TenantId tenant, UUID id, BlockStore.BlockIds ids, Found found)
+            throws IOException {
+        waitJitter();
+        try {
+            if (ids.live().contains(id)) {
+                try {
+                    found.live.add(store.meta(tenant, id));
+                } catch (NoSuchObjectException noMoreLive) {
+                    BlockMeta meta = store.compactedMeta(tenant, id);
+                    if (!ids.compacted().containsKey(id)) {
+                        found.compacted.add(new CompactedBlock(meta, clock.instant()));
+                    }
+                }
+            }
+            Instant since = ids.compacted().get(id);
+            if (since != null) {
+                found.compacted.add(new CompactedBlock(store.compactedMeta(tenant, id), since));
+            }
+        } catch (NoSuchObjectException vanished) {
+            LOG.debug("block {}/{} vanished while it was polled", tenant, id);
+        } catch (ForbiddenObjectException e) {
+            found.forbidden.add(e);
+            leaveOut(tenant, id, e, found);
+        } catch (DamagedBlockException e) {
+            leaveOut(tenant, id, e, found);
+        }
+    }
+
+    private void leaveOut(TenantId tenant, UUID id, IOException why, Found found) {
+        metrics.pollError(tenant);
+        found.damaged.add("block " + id + " is left out: " + why.getMessage());
+        LOG.error("block {}/{} is left out: {}", tenant, id, why.getMessage());
+    }
+
+    private void waitJitter() throws IOException {
+        long most = settings.jitter().toMillis();
+        if (most > 0) {
+            try {
+                Thread.sleep(ThreadLocalRandom.current().nextLong(most));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("interrupted");
+            }
+        }
+    }
+
+    /** Deletes what is left of a tenant, if all of it is old and nobody has written an index. */
+    private void deleteLeftovers(TenantId tenant, Instant now) throws IOException {
+        Instant youngest = now.minus(settings.emptyTenantDeletionAge());
+        List<ObjectInfo> left = store.objects().list(tenant.value() + '/');
+        for (ObjectInfo object : left) {
+            String name = object.key().substring(tenant.value().length() + 1);
+            if (object.modified().isAfter(youngest)
+                    || name.equals(BlockStore.TENANT_INDEX_PROTOBUF)
+                    || name.equals(BlockStore.TENANT_INDEX_JSON)) {
+                return;
+            }
+        }
+        for (ObjectInfo object : left) {
+            store.objects().delete(object.key());
+        }
+        if (!left.isEmpty()) {
+            LOG.info("deleted {} objects left of the empty tenant {}", left.size(), tenant);
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package io.tempo.core.storage.lease;
+
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.PreconditionFailedException;
+import io.tempo.core.storage.UnsupportedConditionException;
+import io.tempo.core.storage.VersionedObject;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.UUID;
+
+/**
+ * Replaces objects of one store on the condition that nobody else has: by the store's own
+ * conditional writes, or, where it has none, by looking before and after.
+ *
+ * @param areAtomic whether the store itself keeps the condition. Otherwise two writers may both
+ *     succeed, the later one last, if neither waits until the other would have been seen
+ */
+record ConditionalWrites(ObjectStore store, boolean areAtomic) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ConditionalWrites.class);
+
+    /**
+     * Finds out what a store does with conditions, since some servers refuse and others overlook
+     * them.
+     *
+     * @param key objects beside that one are written and deleted again
+     */
+    static ConditionalWrites probe(ObjectStore store, String key) throws IOException {
+        String trial = key + ".trial-" + UUID.randomUUID();
+        String problem;
+        try {
+            problem = problem(store, trial);
+        } catch (UnsupportedConditionException e) {
+            store.put(trial, new byte[1]); // fails if it was something else that was refused
+            problem = e.getMessage();
+        } finally {
+            try {
+                store.delete(trial);
+            } catch (IOException e) {
+                LOG.warn("{} may be deleted, which failed: {}", trial, e.getMessage());
+            }
+        }
+        if (problem != null) {
+            LOG.warn(
+                    "the object store has no conditional writes: {}. It takes longer until one of"
+                            + " several processes takes over",
+                    problem);
+        }
+        return new ConditionalWrites(store, problem == null);
+    }
+
+    /** What is wrong with the conditional writes of a store; null if nothing is. */
+    private static String problem(ObjectStore store, String trial) throws IOException {
+        String first = store.putIfAbsent(trial, new byte[] {1});
+        try {
+            store.putIfAbsent(trial, new byte[] {2});
+            return "it replaced an object, told to write only if there was none (If-None-Match)";
+        } catch (PreconditionFailedException expected) {
+            // As it should be.
+        }
+        store.putIfUnchanged(trial, new byte[] {3}, first);
+        try {
+            store.putIfUnchanged(trial, new byte[] {4}, first);
+            return "it replaced another version of an object than it was told to (If-Match)";
+        } catch (PreconditionFailedException expected) {
+            return null;
+        }
+    }
+
+    /**
+     * Writes an object.
+     *
+     * @param content unlike any that the object had before
+     * @param version that is replaced; null for none
+     * @return the new version
+     * @throws PreconditionFailedException if somebody else has written the object
+     */
+    String replace(String key, byte[] content, String version) throws IOException {
+        if (areAtomic) {
+            return version == null
+                    ? store.putIfAbsent(key, content)
+                    : store.putIfUnchanged(key, content, version);
+        }
+        if (!Objects.equals(version, version(key))) {
+            throw new PreconditionFailedException(key);
+        }
+        store.put(key, content);
+        VersionedObject written = store.getVersioned(key);
+        if (!Arrays.equals(written.content(), content)) {
+            throw new PreconditionFailedException(key);
+        }
+        return written.version();
+    }
+
+    private String version(String key) throws IOException {
+        try {
+            return store.getVersioned(key).version();
+        } catch (NoSuchObjectException none) {
+            return null;
+        }
+    }
+}

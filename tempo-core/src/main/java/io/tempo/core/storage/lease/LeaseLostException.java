@@ -1,0 +1,13 @@
+package io.tempo.core.storage.lease;
+
+import java.io.IOException;
+
+/** This process does not have a {@link Lease} any more. */
+public final class LeaseLostException extends IOException {
+
+    private static final long serialVersionUID = 1L;
+
+    public LeaseLostException(String message) {
+        super(message);
+    }
+}

@@ -1,0 +1,257 @@
+package io.tempo.core.storage.lease;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectKeys;
+import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.PreconditionFailedException;
+import io.tempo.core.storage.ProcessLocks;
+import io.tempo.core.storage.UnsupportedConditionException;
+import io.tempo.core.storage.VersionedObject;
+
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * A small JSON object in an object store that several processes read and change, and a {@link
+ * Lease} that one of them has. Each change is written on the condition that nobody else has changed
+ * the object, so none is lost.
+ *
+ * <p>In a folder a lock on a file keeps others from taking the lease, and lets the next one in as
+ * soon as its holder has ended, however it did. In a bucket the holder renews its lease again and
+ * again, and others take over once they have seen no renewal for {@link #SILENCE}: each measures
+ * time by itself, and no clocks are compared. Where a bucket has no conditional writes, whoever
+ * takes over waits as long again to see whether others did the same.
+ *
+ * <p>Thread-safe.
+ */
+public final class SharedState {
+
+    /** How long a holder may be silent before others take over. */
+    static final Duration SILENCE = Duration.ofSeconds(60);
+
+    /** How often a change is tried that meets others. */
+    static final int ATTEMPTS = 20;
+
+    private final ObjectStore store;
+    private final String key;
+    private final String holder;
+    private final Lease.Clocks clocks;
+
+    /** Null until it has been found out. */
+    private ConditionalWrites writes;
+
+    private JsonNode seenLease = MissingNode.getInstance();
+    private long seenSince;
+
+    /** The last one that was acquired here; null if there was none. */
+    private Lease lease;
+
+    /** One that others may have taken, too, at the same time; null if there is none. */
+    private Lease settling;
+
+    private long settlesSince;
+
+    /** Of the last lease that this process wrote, or tried to. */
+    private String leaseId = "";
+
+    /**
+     * @param version null if there is no object
+     */
+    record Found(StoredState content, String version) {}
+
+    /**
+     * @param key of an object that nobody writes otherwise
+     * @param holder names this process to people
+     * @param clock of this machine
+     */
+    public SharedState(ObjectStore store, String key, String holder, Clock clock) {
+        this(store, key, holder, clock, System::nanoTime);
+    }
+
+    /**
+     * For simulations.
+     *
+     * @param nanoTime as {@link System#nanoTime}
+     */
+    public SharedState(
+            ObjectStore store, String key, String holder, Clock clock, LongSupplier nanoTime) {
+        this.store = store;
+        this.key = ObjectKeys.check(key);
+        this.holder = holder;
+        this.clocks = new Lease.Clocks(clock, nanoTime);
+    }
+
+    String key() {
+        return key;
+    }
+
+    String holder() {
+        return holder;
+    }
+
+    Found read() throws IOException {
+        try {
+            VersionedObject object = store.getVersioned(key);
+            return new Found(StoredState.read(object.content(), key), object.version());
+        } catch (NoSuchObjectException none) {
+            return new Found(StoredState.NONE, null);
+        }
+    }
+
+    /** Who has the lease, as the object says, or had it until it ended without giving it back. */
+    public Optional<String> currentHolder() throws IOException {
+        StoredState now = read().content();
+        return now.isHeld() ? Optional.of(now.holder()) : Optional.empty();
+    }
+
+    /** The state as it is stored now, empty at first. */
+    public ObjectNode state() throws IOException {
+        return read().content().state();
+    }
+
+    /**
+     * Changes the state, whoever has the lease; the holder sees it with its next renewal.
+     *
+     * @param change as in {@link Lease#update}
+     * @throws UnsupportedConditionException if the store has no conditional writes: there only the
+     *     holder of the lease changes the state
+     * @throws IOException if the store has failed. The state may have been changed or not
+     */
+    public void update(Consumer<ObjectNode> change) throws IOException {
+        ConditionalWrites conditional = writes();
+        if (!conditional.areAtomic()) {
+            throw new UnsupportedConditionException(
+                    "the object store has no conditional writes, so that only the process that"
+                            + " has the lease of "
+                            + key
+                            + " can change it: "
+                            + currentHolder().orElse("none at the moment"));
+        }
+        for (int attempt = 1; ; attempt++) {
+            Found found = read();
+            try {
+                byte[] next = found.content().changed(change).bytes();
+                conditional.replace(key, next, found.version());
+                return;
+            } catch (PreconditionFailedException e) {
+                if (attempt == ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private synchronized ConditionalWrites writes() throws IOException {
+        if (writes == null) {
+            writes =
+                    store.locks().isPresent()
+                            ? new ConditionalWrites(store, true)
+                            : ConditionalWrites.probe(store, key);
+        }
+        return writes;
+    }
+
+    /**
+     * Takes the lease if nobody has it. Does not wait: call it again every {@link Lease#RENEWAL}.
+     *
+     * @return empty while another process has it or may have it
+     * @throws IllegalStateException if it was acquired here and is still held
+     * @throws IOException if the store cannot be asked, or the object is damaged
+     */
+    public synchronized Optional<Lease> tryAcquire() throws IOException {
+        if (lease != null) {
+            if (lease.isHeld()) {
+                throw new IllegalStateException("this process has the lease of " + key);
+            }
+            lease.lose("it is being acquired anew");
+        }
+        Optional<ProcessLocks> locks = store.locks();
+        Optional<Lease> acquired = locks.isPresent() ? acquireByLock(locks.get()) : acquireByTime();
+        acquired.ifPresent(a -> lease = a);
+        return acquired;
+    }
+
+    private Optional<Lease> acquireByLock(ProcessLocks locks) throws IOException {
+        Optional<ProcessLocks.Held> lock = locks.tryLock(key);
+        if (lock.isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<Lease> taken = Optional.empty();
+        try {
+            taken = take(read(), lock.get());
+            return taken;
+        } finally {
+            if (taken.isEmpty()) {
+                lock.get().close();
+            }
+        }
+    }
+
+    private Optional<Lease> acquireByTime() throws IOException {
+        if (settling != null) {
+            return settle();
+        }
+        Found found = read();
+        if (mayBeHeld(found.content())) {
+            return Optional.empty();
+        }
+        Optional<Lease> taken = take(found, null);
+        if (taken.isPresent() && !writes().areAtomic()) {
+            settling = taken.get();
+            settlesSince = clocks.nanoTime().getAsLong();
+            return Optional.empty();
+        }
+        return taken;
+    }
+
+    /** Keeps a lease that is not to be used before every other writer has seen it. */
+    private Optional<Lease> settle() throws IOException {
+        try {
+            settling.renew();
+        } catch (LeaseLostException e) {
+            settling = null; // somebody else was later, and has it
+            return Optional.empty();
+        }
+        if (clocks.nanoTime().getAsLong() - settlesSince < SILENCE.toNanos()) {
+            return Optional.empty();
+        }
+        Lease settled = settling;
+        settling = null;
+        return Optional.of(settled);
+    }
+
+    /** Whether another process has the lease, as far as this one can know. */
+    private boolean mayBeHeld(StoredState found) {
+        // One of this process that was renewed too late is nobody's.
+        if (!found.isHeld() || found.leaseId().equals(leaseId)) {
+            return false;
+        }
+        long now = clocks.nanoTime().getAsLong();
+        if (!found.lease().equals(seenLease)) {
+            seenLease = found.lease();
+            seenSince = now;
+        }
+        return now - seenSince < SILENCE.toNanos();
+    }
+
+    /** Empty if somebody else was faster. */
+    private Optional<Lease> take(Found found, ProcessLocks.Held lock) throws IOException {
+        leaseId = UUID.randomUUID().toString();
+        Lease next = new Lease(this, writes(), leaseId, clocks, lock, found);
+        try {
+            next.begin();
+            return Optional.of(next);
+        } catch (LeaseLostException taken) {
+            return Optional.empty();
+        }
+    }
+}

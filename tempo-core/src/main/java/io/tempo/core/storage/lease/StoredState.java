@@ -1,0 +1,116 @@
+package io.tempo.core.storage.lease;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.core.json.JsonProblem;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.util.function.Consumer;
+
+/**
+ * A {@link SharedState} as it is stored: {@code {"lease": {"id": …, "holder": …, "renewed": …,
+ * "renewals": …}, "state": {…}}}, without {@code lease} while nobody has it. Fields of later
+ * versions stay.
+ *
+ * @param document is never changed
+ */
+record StoredState(ObjectNode document) {
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String LEASE = "lease";
+    private static final String STATE = "state";
+
+    /** What there is before the first write. */
+    static final StoredState NONE = new StoredState(JsonNodeFactory.instance.objectNode());
+
+    /**
+     * Reads what was stored.
+     *
+     * @param key names the object in errors
+     */
+    static StoredState read(byte[] json, String key) throws IOException {
+        String problem = "expected a JSON object whose \"state\" is an object";
+        try {
+            if (JSON.readTree(json) instanceof ObjectNode document
+                    && (!document.has(STATE) || document.get(STATE).isObject())) {
+                return new StoredState(document);
+            }
+        } catch (JsonProcessingException e) {
+            problem = JsonProblem.of(e).toString();
+        }
+        throw new IOException(
+                key + " is damaged: " + problem + ". Repair it, or delete it to begin anew");
+    }
+
+    byte[] bytes() {
+        try {
+            return JSON.writeValueAsBytes(document);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Who has the lease and when it was renewed; equal as long as it is not. Missing if free. */
+    JsonNode lease() {
+        return document.path(LEASE);
+    }
+
+    boolean isHeld() {
+        return !leaseId().isEmpty();
+    }
+
+    /** Another one each time that somebody takes the lease; "" while nobody has it. */
+    String leaseId() {
+        return lease().path("id").asText("");
+    }
+
+    /** For people to read. */
+    String holder() {
+        return lease().path("holder").asText("");
+    }
+
+    /** A copy. */
+    ObjectNode state() {
+        return document.get(STATE) instanceof ObjectNode state
+                ? state.deepCopy()
+                : JsonNodeFactory.instance.objectNode();
+    }
+
+    /** This with another state. */
+    StoredState changed(Consumer<ObjectNode> change) {
+        ObjectNode state = state();
+        change.accept(state);
+        ObjectNode next = document.deepCopy();
+        next.set(STATE, state);
+        return new StoredState(next);
+    }
+
+    /**
+     * This with a lease that is renewed, or taken.
+     *
+     * @param renewed by the holder's clock, for people to read
+     */
+    StoredState heldBy(String id, String holder, Instant renewed) {
+        long renewals = lease().path("renewals").asLong();
+        ObjectNode next = document.deepCopy();
+        next.putObject(LEASE)
+                .put("id", id)
+                .put("holder", holder)
+                .put("renewed", DateTimeFormatter.ISO_INSTANT.format(renewed))
+                .put("renewals", renewals + 1);
+        return new StoredState(next);
+    }
+
+    /** This with a lease that nobody has. */
+    StoredState free() {
+        ObjectNode next = document.deepCopy();
+        next.remove(LEASE);
+        return new StoredState(next);
+    }
+}

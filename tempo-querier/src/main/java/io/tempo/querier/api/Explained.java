@@ -1,0 +1,31 @@
+package io.tempo.querier.api;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.Message;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpResponse;
+
+/**
+ * An answer, and how it came about.
+ *
+ * @param <M> the message
+ * @param report see {@link ReportJson}
+ */
+record Explained<M extends Message>(Reply<M> reply, ObjectNode report) {
+
+    /** The parameter that asks for a report with the answer. */
+    static final String PARAMETER = "explain";
+
+    /** The answer's JSON with the report as one more field, {@code explain}. */
+    HttpResponse response(ResponseFormat format) throws ApiException {
+        return format.response(reply, PARAMETER, report.toString());
+    }
+
+    /** The report alone. */
+    HttpResponse report(ResponseFormat format) throws ApiException {
+        if (format != ResponseFormat.JSON) {
+            throw ApiException.badRequest("this endpoint answers in JSON only");
+        }
+        return format.response(HttpData.ofUtf8(report.toString()), reply.unreadable());
+    }
+}

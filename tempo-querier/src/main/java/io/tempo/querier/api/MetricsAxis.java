@@ -1,0 +1,76 @@
+package io.tempo.querier.api;
+
+import io.tempo.core.model.GoDuration;
+import io.tempo.core.traceql.metrics.TimeAxis;
+
+/**
+ * Chooses the time axis of a metrics query. No answer reaches beyond a latest time, which is now or
+ * {@code query_end_cutoff} before it.
+ *
+ * @param nowNanos unix nanoseconds
+ * @param cutoffNanos how close to now a query may end; 0 for up to now
+ */
+record MetricsAxis(long nowNanos, long cutoffNanos) {
+
+    private static final long SECOND = 1_000_000_000L;
+
+    /**
+     * The axis of a range query: whole steps, since the values of an unfinished one are too low.
+     * Only where the range is a single step, the axis is that range, finished or not.
+     *
+     * @param stepNanos positive
+     * @param maxIntervals 0 for the most that an axis can have
+     */
+    TimeAxis range(long startNanos, long endNanos, long stepNanos, int maxIntervals)
+            throws ApiException {
+        // Two more intervals may come from aligning; an axis counts in an int.
+        long most = maxIntervals > 0 ? maxIntervals : Integer.MAX_VALUE / 4;
+        if ((endNanos - startNanos) / stepNanos > most) {
+            throw ApiException.badRequest(
+                    "invalid step: "
+                            + GoDuration.format(stepNanos)
+                            + " would give more than "
+                            + most
+                            + " intervals; use at least "
+                            + GoDuration.format((endNanos - startNanos - 1) / most + 1)
+                            + ", or a shorter time");
+        }
+        long end = end(startNanos, endNanos);
+        return isOneStep(end - startNanos, stepNanos)
+                ? TimeAxis.instant(startNanos, end)
+                : TimeAxis.range(startNanos, end, stepNanos).until(latestNanos());
+    }
+
+    /** Clients compute the step from times in whole seconds, and may send more exact ones. */
+    private static boolean isOneStep(long rangeNanos, long stepNanos) {
+        return rangeNanos <= stepNanos
+                || (stepNanos % SECOND == 0 && rangeNanos - stepNanos < SECOND);
+    }
+
+    /**
+     * The axis of an instant query. An end after {@code query_end_cutoff} is moved by whole
+     * seconds, so that the same question stays that.
+     */
+    TimeAxis instant(long startNanos, long endNanos) throws ApiException {
+        long late = cutoffNanos == 0 ? 0 : Math.max(0, endNanos - latestNanos());
+        long seconds = (late + SECOND - 1) / SECOND;
+        return TimeAxis.instant(startNanos, end(startNanos, endNanos - seconds * SECOND));
+    }
+
+    private long latestNanos() {
+        return nowNanos - cutoffNanos;
+    }
+
+    private long end(long startNanos, long endNanos) throws ApiException {
+        long end = Math.min(endNanos, latestNanos());
+        if (end > startNanos) {
+            return end;
+        }
+        if (cutoffNanos == 0) {
+            // A client's clock may be ahead: there is nothing to find yet, and nothing wrong.
+            return endNanos;
+        }
+        throw ApiException.badRequest(
+                "start must be earlier: what is newer than query_end_cutoff is not asked yet");
+    }
+}

@@ -1,0 +1,62 @@
+package io.tempo.querier.api;
+
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpResponseWriter;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeaders;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+
+/**
+ * Sends a large answer in pieces: one is made while the one before is compressed and sent, and no
+ * more than these wait for a slow client. For one thread.
+ */
+final class PieceWriter {
+
+    /** Bytes or characters that are worth a piece. */
+    static final int PIECE = 1 << 16;
+
+    private final HttpResponseWriter response;
+    private CompletableFuture<Void> taken = CompletableFuture.completedFuture(null);
+
+    private PieceWriter(HttpResponseWriter response) {
+        this.response = response;
+    }
+
+    /**
+     * The answer.
+     *
+     * @param content writes it, in a thread of its own
+     */
+    static HttpResponse response(MediaType type, Consumer<PieceWriter> content) {
+        HttpResponseWriter response = HttpResponse.streaming();
+        response.write(ResponseHeaders.builder(HttpStatus.OK).contentType(type).build());
+        Thread.ofVirtual()
+                .name("pieces")
+                .start(
+                        () -> {
+                            try {
+                                content.accept(new PieceWriter(response));
+                                response.close();
+                            } catch (CompletionException gone) {
+                                response.close(gone.getCause());
+                            } catch (RuntimeException | Error e) {
+                                response.close(e);
+                                throw e;
+                            }
+                        });
+        return response;
+    }
+
+    /** Sends a piece once the client has taken the one before. */
+    void send(HttpData piece) {
+        taken.join();
+        if (response.tryWrite(piece)) {
+            taken = response.whenConsumed();
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package io.tempo.querier.api;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.RequestHeaders;
+
+import io.tempo.core.traceql.Position;
+import io.tempo.core.traceql.TraceQlException;
+
+/**
+ * Errors as JSON (RFC 9457), for clients that accept its media type. An error in a query has its
+ * place beside it: {@code line}, {@code column} and {@code length}, as {@link Position} counts.
+ */
+final class ProblemDetails {
+
+    private static final MediaType TYPE = MediaType.create("application", "problem+json");
+
+    private ProblemDetails() {}
+
+    /** Whether a client asks for errors in this form. */
+    static boolean areWanted(RequestHeaders headers) {
+        return headers.get(HttpHeaderNames.ACCEPT, "").contains("application/problem+json");
+    }
+
+    /**
+     * The answer to a request that failed.
+     *
+     * @param cause what {@code failure} was made of
+     */
+    static HttpResponse response(Failure failure, Throwable cause) {
+        ObjectNode problem = JsonNodeFactory.instance.objectNode();
+        problem.put("status", failure.status().code());
+        if (cause instanceof TraceQlException query) {
+            describe(query, problem);
+        } else if (cause.getCause() instanceof TraceQlException query) {
+            describe(query, problem);
+        } else {
+            problem.put("detail", failure.message().strip());
+        }
+        return HttpResponse.of(failure.status(), TYPE, problem.toString());
+    }
+
+    private static void describe(TraceQlException query, ObjectNode problem) {
+        Position at = query.at();
+        problem.put("detail", query.problem())
+                .put("line", at.line())
+                .put("column", at.column())
+                .put("length", at.length());
+    }
+}

@@ -1,0 +1,150 @@
+package io.tempo.querier.api;
+
+import io.tempo.core.model.SeededHash;
+import io.tempo.querier.job.TraceOutline;
+import io.tempo.querier.job.TraceOutline.Column;
+
+import java.util.Arrays;
+
+/**
+ * The tree of a trace. A client and a server that share one id, as Zipkin's do, are parent and
+ * child; children of that id belong to the server, unless they are servers themselves. There are no
+ * cycles.
+ */
+final class SpanParents {
+
+    /** A span without a parent. */
+    static final int NONE = -1;
+
+    private static final int SERVER = 2;
+    private static final int CLIENT = 3;
+
+    private final int spans;
+    private final long[] kinds;
+    private final int[] parents;
+
+    /** Of the spans, then of absent parents. */
+    private long[] ids;
+
+    private int idCount;
+
+    /** Indexes in {@code ids} by hash, 1 added. */
+    private final int[] table;
+
+    private SpanParents(TraceOutline outline) {
+        spans = outline.count();
+        kinds = outline.column(Column.KIND);
+        parents = new int[spans];
+        ids = Arrays.copyOf(outline.column(Column.ID), spans);
+        idCount = spans;
+        // Every span may have an absent parent.
+        table = new int[8 * Integer.highestOneBit(spans + 1)];
+    }
+
+    static SpanParents of(TraceOutline outline) {
+        SpanParents tree = new SpanParents(outline);
+        for (int span = 0; span < tree.spans; span++) {
+            tree.enter(span);
+        }
+        for (int span = 0; span < tree.spans; span++) {
+            tree.parents[span] = tree.find(span, outline.column(Column.PARENT)[span]);
+        }
+        tree.cutCycles();
+        return tree;
+    }
+
+    /** How many ids there are: those of the spans, then those of parents that are not there. */
+    int idCount() {
+        return idCount;
+    }
+
+    long id(int index) {
+        return ids[index];
+    }
+
+    /** Where the parent's id is; {@link #NONE} for a root. */
+    int parent(int span) {
+        return parents[span];
+    }
+
+    private void enter(int index) {
+        if (ids[index] == 0) {
+            return;
+        }
+        int slot = slot(ids[index]);
+        while (table[slot] != 0) {
+            slot = next(slot);
+        }
+        table[slot] = index + 1;
+    }
+
+    private int slot(long id) {
+        return SeededHash.of(id) & table.length - 1;
+    }
+
+    private int next(int slot) {
+        return slot + 1 & table.length - 1;
+    }
+
+    private int find(int span, long parent) {
+        boolean server = kinds[span] == SERVER;
+        int caller = server ? withId(ids[span], CLIENT) : NONE;
+        if (caller != NONE) {
+            return caller;
+        }
+        if (parent == 0 || parent == ids[span]) {
+            return NONE;
+        }
+        int client = withId(parent, CLIENT);
+        int called = withId(parent, SERVER);
+        if (client != NONE && called != NONE) {
+            return server ? client : called;
+        }
+        int any = withId(parent, -1);
+        return any != NONE ? any : absent(parent);
+    }
+
+    /**
+     * The first with an id.
+     *
+     * @param kind only of this kind; -1 for all
+     */
+    private int withId(long id, int kind) {
+        for (int slot = slot(id); id != 0 && table[slot] != 0; slot = next(slot)) {
+            int index = table[slot] - 1;
+            if (ids[index] == id && (kind < 0 || (index < spans && kinds[index] == kind))) {
+                return index;
+            }
+        }
+        return NONE;
+    }
+
+    private int absent(long id) {
+        if (idCount == ids.length) {
+            ids = Arrays.copyOf(ids, 2 * idCount);
+        }
+        ids[idCount] = id;
+        enter(idCount);
+        return idCount++;
+    }
+
+    /** The span at which the walk up closes a cycle becomes a root. */
+    private void cutCycles() {
+        int[] walk = new int[spans];
+        for (int span = 0; span < spans; span++) {
+            int up = span;
+            while (walk[up] == 0) {
+                walk[up] = span + 1;
+                int parent = parents[up];
+                if (parent == NONE || parent >= spans) {
+                    break;
+                }
+                if (walk[parent] == span + 1) {
+                    parents[up] = NONE;
+                    break;
+                }
+                up = parent;
+            }
+        }
+    }
+}

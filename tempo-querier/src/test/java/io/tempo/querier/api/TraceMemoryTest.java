@@ -1,0 +1,90 @@
+package io.tempo.querier.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tempo.core.search.AnswerTooLargeException;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.querier.Querier;
+import io.tempo.querier.frontend.FrontendKit;
+import io.tempo.querier.frontend.LargeTraces;
+import io.tempo.querier.frontend.LocalWorkers;
+import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.SearchAnswer;
+import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.Task;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Traces that take more memory than an answer may. */
+@Timeout(60)
+final class TraceMemoryTest {
+
+    private static final int SPANS = 4_000;
+
+    private static FrontendKit kit(int answerBytes) throws Exception {
+        FrontendKit kit = new FrontendKit(answerBytes);
+        LargeTraces.storeHalves(kit, 1, SPANS);
+        return kit;
+    }
+
+    private interface Body {
+        void run() throws Exception;
+    }
+
+    private static void with(FrontendKit kit, JobRunner querier, Body body) throws Exception {
+        LocalWorkers workers = new LocalWorkers(kit.queue, querier, 2);
+        try {
+            body.run();
+        } finally {
+            kit.queue.close();
+            workers.close();
+        }
+        assertThat(kit.answers.used()).as("memory is given back").isZero();
+    }
+
+    @Test
+    void aTraceByIdIsRefusedBeforeAllOfItIsThere() throws Exception {
+        FrontendKit kit = kit(2 * SPANS * LargeTraces.BYTES_PER_SPAN);
+        Querier querier = new Querier(kit.store);
+        AtomicInteger read = new AtomicInteger();
+        with(
+                kit,
+                (job, control) -> {
+                    read.incrementAndGet();
+                    assertThat(((Task.ReadTrace) job.task()).maxBytes())
+                            .isLessThan(SPANS * LargeTraces.BYTES_PER_SPAN / 2);
+                    return querier.run(job, control);
+                },
+                () ->
+                        assertThatThrownBy(() -> kit.trace(LargeTraces.id(0), 0))
+                                .isInstanceOf(AnswerTooLargeException.class)
+                                .hasMessageContaining("fewer spans"));
+        assertThat(read.get()).isLessThan(4);
+    }
+
+    @Test
+    void aSearchSaysWhichTraceItCouldNotPutTogether() throws Exception {
+        FrontendKit kit = kit(2 * SPANS * LargeTraces.BYTES_PER_SPAN);
+        with(
+                kit,
+                new Querier(kit.store),
+                () -> {
+                    SearchAnswer answer =
+                            kit.frontend.search(
+                                    FrontendKit.query(),
+                                    FrontendKit.search("{ name = \"large\" }", 10),
+                                    PartialAnswers.unwanted());
+                    assertThat(answer.traces())
+                            .extracting(TraceMatch::traceId)
+                            .containsExactly(LargeTraces.id(0));
+                    assertThat(answer.work().unreadable())
+                            .singleElement()
+                            .asString()
+                            .contains(LargeTraces.id(0).toHex(), "too large to be put together");
+                });
+    }
+}
