@@ -69,7 +69,7 @@ final class JobRoundTrip {
             (job, control) ->
                     new JobResult(
                             switch (job.task()) {
-                                case Task.OfTables task -> task.begin(control).answer();
+                                case Task.OfTables<?> task -> task.begin(control).answer();
                                 case Task.FindTraces task -> new Answer.Places(List.of());
                                 case Task.ReadTrace task ->
                                         new Answer.Spans(

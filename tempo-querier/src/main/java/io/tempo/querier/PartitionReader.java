@@ -103,8 +103,8 @@ public final class PartitionReader {
                 List<TraceMatch> found = ((Answer.Traces) result.answer()).traces();
                 yield new JobResult(new Answer.Traces(found, views.moment()), result.work());
             }
-            case Task.OfTables tables -> visit(job, tables, views.parts(), control);
-            case Task.OfTraces traces -> {
+            case Task.OfTables<?> tables -> visit(job, tables, views.parts(), control);
+            case Task.OfTraces<?> traces -> {
                 TraceRun run = new TraceRun(traces, control);
                 views.parts().forEach(run::visit);
                 yield run.result();
@@ -121,7 +121,7 @@ public final class PartitionReader {
     }
 
     private JobResult visit(
-            Job job, Task.OfTables task, List<RecentPart> parts, JobControl control) {
+            Job job, Task.OfTables<?> task, List<RecentPart> parts, JobControl control) {
         List<RecentPart> wanted = new ArrayList<>();
         long bytes = 0;
         for (RecentPart part : parts) {
@@ -147,17 +147,17 @@ public final class PartitionReader {
     }
 
     /** Whether what the live-store has not read yet may be of the time that is asked for. */
-    private boolean isTooOld(Task task, Duration lag) {
+    private boolean isTooOld(Task<?> task, Duration lag) {
         if (!failOnHighLag || lag.isZero()) {
             return false;
         }
         return switch (task) {
-            case Task.OfTables tables -> {
+            case Task.OfTables<?> tables -> {
                 long endMillis = TimeUnit.NANOSECONDS.toMillis(tables.endNanos());
                 yield clock.millis() - lag.toMillis() < endMillis;
             }
             // Whoever asks for a trace gets what there is.
-            case Task.OfTraces traces -> false;
+            case Task.OfTraces<?> traces -> false;
         };
     }
 

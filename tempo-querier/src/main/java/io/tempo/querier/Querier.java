@@ -53,12 +53,12 @@ public final class Querier implements JobRunner {
             return partitions.run(job, control);
         }
         return switch (job.task()) {
-            case Task.OfTables task -> visitTables(task, job.scope(), control);
-            case Task.OfTraces task -> findTraces(task, job.scope(), control);
+            case Task.OfTables<?> task -> visitTables(task, job.scope(), control);
+            case Task.OfTraces<?> task -> findTraces(task, job.scope(), control);
         };
     }
 
-    private JobResult visitTables(Task.OfTables task, Scope scope, JobControl control) {
+    private JobResult visitTables(Task.OfTables<?> task, Scope scope, JobControl control) {
         return TableRun.of(task, control, memory, run -> visit(run, scope));
     }
 
@@ -99,7 +99,7 @@ public final class Querier implements JobRunner {
         }
     }
 
-    private JobResult findTraces(Task.OfTraces task, Scope scope, JobControl control) {
+    private JobResult findTraces(Task.OfTraces<?> task, Scope scope, JobControl control) {
         TraceRun run = new TraceRun(task, control);
         switch (scope) {
             case Scope.Live live -> run.visit(live.part());

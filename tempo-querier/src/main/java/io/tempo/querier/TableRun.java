@@ -21,14 +21,14 @@ import java.util.function.Consumer;
 final class TableRun {
 
     private final long began = System.nanoTime();
-    private final TableVisitor visitor;
+    private final TableVisitor<?> visitor;
     private final JobControl control;
     private final TableMemory memory;
     private final SearchStats stats = new SearchStats();
     private final Unreadable unreadable = new Unreadable();
     private int tables;
 
-    private TableRun(Task.OfTables task, JobControl control, TableMemory memory) {
+    private TableRun(Task.OfTables<?> task, JobControl control, TableMemory memory) {
         this.visitor = task.begin(control);
         this.control = control;
         this.memory = memory;
@@ -40,7 +40,7 @@ final class TableRun {
      * @param visits visits them
      */
     static JobResult of(
-            Task.OfTables task, JobControl control, TableMemory memory, Consumer<TableRun> visits) {
+            Task.OfTables<?> task, JobControl control, TableMemory memory, Consumer<TableRun> visits) {
         try {
             return once(task, control, memory, visits);
         } catch (OutOfMemoryError e) {
@@ -51,7 +51,7 @@ final class TableRun {
     }
 
     private static JobResult once(
-            Task.OfTables task, JobControl control, TableMemory memory, Consumer<TableRun> visits) {
+            Task.OfTables<?> task, JobControl control, TableMemory memory, Consumer<TableRun> visits) {
         TableRun run = new TableRun(task, control, memory);
         visits.accept(run);
         return run.result();

@@ -35,7 +35,7 @@ import java.util.concurrent.CancellationException;
 final class TraceRun {
 
     private final long began = System.nanoTime();
-    private final Task.OfTraces task;
+    private final Task.OfTraces<?> task;
     private final JobControl control;
     private final List<TracePlace> places = new ArrayList<>();
     private final TraceCombiner spans;
@@ -43,7 +43,7 @@ final class TraceRun {
     private final Unreadable unreadable = new Unreadable();
     private boolean isFiltered;
 
-    TraceRun(Task.OfTraces task, JobControl control) {
+    TraceRun(Task.OfTraces<?> task, JobControl control) {
         this.task = task;
         this.control = control;
         this.spans =

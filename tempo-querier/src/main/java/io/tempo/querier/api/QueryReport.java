@@ -227,8 +227,8 @@ final class QueryReport implements Explanation {
                     case Scope.Partitions partitions -> "live-store";
                     case Scope.Places several ->
                             switch (job.job().task()) {
-                                case Task.OfTables tables -> "stored blocks";
-                                case Task.OfTraces traces -> "parts of split traces";
+                                case Task.OfTables<?> tables -> "stored blocks";
+                                case Task.OfTraces<?> traces -> "parts of split traces";
                             };
                 };
         String key = kind + ' ' + job.place();

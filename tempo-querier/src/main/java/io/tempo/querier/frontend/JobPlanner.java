@@ -30,14 +30,14 @@ final class JobPlanner {
     /** A job on less than this is small: there need not be several for each slot. */
     private static final long SMALL_JOB_BYTES = 1 << 20;
 
-    private final Task.OfTables task;
+    private final Task.OfTables<?> task;
     private final long targetBytes;
     private final int slots;
     private int mostRowGroups;
     private int mostSmallBlocks;
     private final List<PlannedJob> jobs = new ArrayList<>();
 
-    private JobPlanner(Task.OfTables task, long targetBytes, int slots) {
+    private JobPlanner(Task.OfTables<?> task, long targetBytes, int slots) {
         this.task = task;
         this.targetBytes = targetBytes;
         this.slots = slots;
@@ -50,7 +50,7 @@ final class JobPlanner {
      * @param slots how many scans can be done at a time
      */
     static List<PlannedJob> plan(
-            List<Sources> sources, Task.OfTables task, long targetBytes, int slots) {
+            List<Sources> sources, Task.OfTables<?> task, long targetBytes, int slots) {
         JobPlanner planner = new JobPlanner(task, targetBytes, Math.max(1, slots));
         int rowGroups = 0;
         for (Sources s : sources) {

@@ -32,7 +32,7 @@ public record PlannedJob(Job job, String place, int rowGroup, long startNanos, l
     }
 
     /** A job on partitions of the span log. */
-    static PlannedJob of(Scope.Partitions partitions, TenantId tenant, Task task) {
+    static PlannedJob of(Scope.Partitions partitions, TenantId tenant, Task<?> task) {
         return ofAnyTime(new Job(tenant, task, partitions), partitions.name());
     }
 

@@ -12,7 +12,6 @@ import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
@@ -100,7 +99,7 @@ public final class QueryFrontend {
                         jobs,
                         job -> top.mayGainFrom(job.endNanos()),
                         (job, result) -> {
-                            Answer.Traces found = (Answer.Traces) result.answer();
+                            Answer.Traces found = task.answerOf(result);
                             found.traces().forEach(top::add);
                             seen.add(job.job().scope(), found);
                             session.hold(top.memoryBytes());
@@ -178,7 +177,7 @@ public final class QueryFrontend {
                         plan(session, task, config.metrics().targetBytesPerJob()),
                         job -> true,
                         (job, result) -> {
-                            all.add(((Answer.Series) result.answer()).series());
+                            all.add(task.answerOf(result).series());
                             session.hold(all.memoryBytes());
                         },
                         true, // sums of floats depend on their order, if only a little
@@ -243,7 +242,7 @@ public final class QueryFrontend {
                             session,
                             task,
                             names,
-                            result -> names.addAll(((Answer.Names) result.answer()).names()),
+                            found -> names.addAll(found.names()),
                             names::isFull,
                             partial);
                 });
@@ -261,17 +260,17 @@ public final class QueryFrontend {
                             session,
                             task,
                             values,
-                            result -> values.addAll(((Answer.Values) result.answer()).values()),
+                            found -> values.addAll(found.values()),
                             values::isFull,
                             partial);
                 });
     }
 
-    private <C> TagAnswer<C> collect(
+    private <C, A extends Answer> TagAnswer<C> collect(
             QuerySession session,
-            Task.OfTables task,
+            Task.OfTables<A> task,
             C collector,
-            Consumer<JobResult> merge,
+            Consumer<A> merge,
             BooleanSupplier full,
             PartialAnswers<TagAnswer<C>> partial)
             throws InterruptedException {
@@ -279,7 +278,7 @@ public final class QueryFrontend {
                 new QueryRun.Plan(
                         plan(session, task, config.search().targetBytesPerJob()),
                         job -> !full.getAsBoolean(),
-                        (job, result) -> merge.accept(result),
+                        (job, result) -> merge.accept(task.answerOf(result)),
                         true, // values are kept in order of first sight, up to a limit
                         () -> 0,
                         config.search().concurrentJobs(),
@@ -309,7 +308,7 @@ public final class QueryFrontend {
         }
     }
 
-    private List<PlannedJob> plan(QuerySession session, Task.OfTables task, long targetBytes) {
+    private List<PlannedJob> plan(QuerySession session, Task.OfTables<?> task, long targetBytes) {
         return JobPlanner.plan(session.sources(), task, targetBytes, queue.scanSlots());
     }
 

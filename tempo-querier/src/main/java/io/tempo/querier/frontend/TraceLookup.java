@@ -120,9 +120,9 @@ public final class TraceLookup {
             ask(
                     session,
                     rest,
-                    r -> r.shard.job(new Task.ReadOutline(query.id(), filter, r.begin, most)),
-                    (shard, answer) -> {
-                        Answer.Outline found = (Answer.Outline) answer;
+                    OutlineRest::shard,
+                    r -> new Task.ReadOutline(query.id(), filter, r.begin, most),
+                    (shard, found) -> {
                         outline.add(found.spans());
                         found.next().ifPresent(next -> further.add(new OutlineRest(shard, next)));
                         session.hold(outline.memoryBytes(), maxBytes);
@@ -187,10 +187,11 @@ public final class TraceLookup {
         ask(
                 session,
                 shards(places),
-                shard -> shard.job(task),
+                shard -> shard,
+                shard -> task,
                 (shard, answer) -> {
                     Map<TraceId, Set<UUID>> blocks = new LinkedHashMap<>();
-                    for (TracePlace place : ((Answer.Places) answer).places()) {
+                    for (TracePlace place : answer.places()) {
                         parts.merge(place.id(), 1, Integer::sum);
                         blocks.computeIfAbsent(place.id(), id -> new HashSet<>())
                                 .add(place.block());
@@ -239,9 +240,9 @@ public final class TraceLookup {
             ask(
                     session,
                     rest,
-                    r -> r.shard.job(new Task.ReadTrace(id, filter, r.begin, most)),
-                    (shard, answer) -> {
-                        Answer.Spans found = (Answer.Spans) answer;
+                    Rest::shard,
+                    r -> new Task.ReadTrace(id, filter, r.begin, most),
+                    (shard, found) -> {
                         combiner.add(found.spans());
                         if (found.isFiltered()) {
                             isFiltered.set(true);
@@ -268,18 +269,23 @@ public final class TraceLookup {
      * Asks one job for each of some things, and takes the answers in their order: several of a job
      * that was split.
      */
-    private <T> void ask(
+    private <T, A extends Answer> void ask(
             QuerySession session,
             List<T> about,
-            Function<T, PlannedJob> job,
-            BiConsumer<TraceShard, Answer> found)
+            Function<T, TraceShard> shard,
+            Function<T, Task.OfTraces<A>> task,
+            BiConsumer<TraceShard, A> found)
             throws InterruptedException {
+        if (about.isEmpty()) {
+            return;
+        }
+        Task<A> first = task.apply(about.getFirst());
         int concurrent = config.traceById().concurrentShards();
         session.run(
                 new QueryRun.Plan(
-                        about.stream().map(job).toList(),
+                        about.stream().map(each -> shard.apply(each).job(task.apply(each))).toList(),
                         each -> true,
-                        (done, result) -> found.accept(TraceShard.of(done), result.answer()),
+                        (done, result) -> found.accept(TraceShard.of(done), first.answerOf(result)),
                         true,
                         () -> 0,
                         concurrent == 0 ? Integer.MAX_VALUE : concurrent,

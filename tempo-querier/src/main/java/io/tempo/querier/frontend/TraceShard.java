@@ -20,7 +20,7 @@ record TraceShard(TenantId tenant, Scope scope, String name) {
         return new TraceShard(planned.job().tenant(), planned.job().scope(), planned.place());
     }
 
-    PlannedJob job(Task.OfTraces task) {
+    PlannedJob job(Task.OfTraces<?> task) {
         return PlannedJob.ofAnyTime(new Job(tenant, task, scope), name);
     }
 

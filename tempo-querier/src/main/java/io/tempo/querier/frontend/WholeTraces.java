@@ -139,9 +139,9 @@ final class WholeTraces {
             return List.of(match);
         }
         var spans = TraceColumns.of(found.trace());
-        TableVisitor visitor = task.begin(new Unhurried());
+        TableVisitor<Answer.Traces> visitor = task.begin(new Unhurried());
         visitor.visit(new SpanTable(spans), new SearchStats());
-        return ((Answer.Traces) visitor.answer()).traces();
+        return visitor.answer().traces();
     }
 
     /** Asks for the whole trace, whatever else was found. */

@@ -8,7 +8,7 @@ import io.tempo.core.model.TenantId;
  * @param task what is asked
  * @param scope which data it is asked of
  */
-public record Job(TenantId tenant, Task task, Scope scope) {
+public record Job(TenantId tenant, Task<?> task, Scope scope) {
 
     /**
      * Whether it reads columns of many spans here, which keeps a processor busy. Other jobs mostly

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  * The traces that match and come first in the search's order: the newest, or those that the hint
  * {@code order} of the query asks for. Immutable.
  */
-public final class SearchTask implements Task.OfTables {
+public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
     /** Traces in reserve, see {@link #candidates}. */
     private static final int MAX_RESERVE = 200;
@@ -144,7 +144,12 @@ public final class SearchTask implements Task.OfTables {
     }
 
     @Override
-    public TableVisitor begin(JobControl control) {
+    public Class<Answer.Traces> answerType() {
+        return Answer.Traces.class;
+    }
+
+    @Override
+    public TableVisitor<Answer.Traces> begin(JobControl control) {
         SearchRequest request =
                 new SearchRequest(
                         limits.startNanos(),
@@ -154,7 +159,7 @@ public final class SearchTask implements Task.OfTables {
         TopTraces top =
                 new TopTraces(
                         order, candidates(), control::floorNanos, limits.maxBytes(), wanted);
-        return new TableVisitor() {
+        return new TableVisitor<>() {
             @Override
             public void visit(TraceTable table, SearchStats stats) {
                 search.evaluate(table, request, top, stats);
@@ -171,7 +176,7 @@ public final class SearchTask implements Task.OfTables {
             }
 
             @Override
-            public Answer answer() {
+            public Answer.Traces answer() {
                 return new Answer.Traces(top.results());
             }
         };

@@ -8,7 +8,7 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.PartialSeries;
 
 /** What a metrics query counts and measures. Immutable. */
-public final class SeriesTask implements Task.OfTables {
+public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
     private final String query;
     private final MetricsPlan plan;
@@ -42,9 +42,14 @@ public final class SeriesTask implements Task.OfTables {
     }
 
     @Override
-    public TableVisitor begin(JobControl control) {
+    public Class<Answer.Series> answerType() {
+        return Answer.Series.class;
+    }
+
+    @Override
+    public TableVisitor<Answer.Series> begin(JobControl control) {
         PartialSeries all = plan.empty();
-        return new TableVisitor() {
+        return new TableVisitor<>() {
             @Override
             public void visit(TraceTable table, SearchStats stats) {
                 all.add(plan.evaluate(table, stats, control::isCancelled));
@@ -61,7 +66,7 @@ public final class SeriesTask implements Task.OfTables {
             }
 
             @Override
-            public Answer answer() {
+            public Answer.Series answer() {
                 return new Answer.Series(all);
             }
         };

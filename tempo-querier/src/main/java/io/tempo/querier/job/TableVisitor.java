@@ -4,7 +4,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.engine.SearchStats;
 
 /** One job's answer in the making. For one thread. */
-public interface TableVisitor {
+public interface TableVisitor<A extends Answer> {
 
     /** Looks at a table; what was looked at is added to {@code stats}. */
     void visit(TraceTable table, SearchStats stats);
@@ -23,5 +23,5 @@ public interface TableVisitor {
     boolean isDone();
 
     /** What was found. */
-    Answer answer();
+    A answer();
 }

@@ -25,7 +25,7 @@ public record TagNamesTask(
         long maxBytes,
         long startNanos,
         long endNanos)
-        implements Task.OfTables {
+        implements Task.OfTables<Answer.Names> {
 
     public TagNamesTask {
         scopes = Set.copyOf(scopes);
@@ -37,10 +37,15 @@ public record TagNamesTask(
     }
 
     @Override
-    public TableVisitor begin(JobControl control) {
+    public Class<Answer.Names> answerType() {
+        return Answer.Names.class;
+    }
+
+    @Override
+    public TableVisitor<Answer.Names> begin(JobControl control) {
         TagNames names = collector();
         SearchRequest request = new SearchRequest(startNanos, endNanos, 0, control::isCancelled);
-        return new TableVisitor() {
+        return new TableVisitor<>() {
             @Override
             public void visit(TraceTable table, SearchStats stats) {
                 names.collect(table, request, stats);
@@ -57,7 +62,7 @@ public record TagNamesTask(
             }
 
             @Override
-            public Answer answer() {
+            public Answer.Names answer() {
                 return new Answer.Names(names.names());
             }
         };

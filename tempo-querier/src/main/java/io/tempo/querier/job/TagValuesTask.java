@@ -23,7 +23,7 @@ public record TagValuesTask(
         long maxBytes,
         long startNanos,
         long endNanos)
-        implements Task.OfTables {
+        implements Task.OfTables<Answer.Values> {
 
     /** Collects values with the limits of this. */
     public TagValues collector() {
@@ -31,10 +31,15 @@ public record TagValuesTask(
     }
 
     @Override
-    public TableVisitor begin(JobControl control) {
+    public Class<Answer.Values> answerType() {
+        return Answer.Values.class;
+    }
+
+    @Override
+    public TableVisitor<Answer.Values> begin(JobControl control) {
         TagValues values = collector();
         SearchRequest request = new SearchRequest(startNanos, endNanos, 0, control::isCancelled);
-        return new TableVisitor() {
+        return new TableVisitor<>() {
             @Override
             public void visit(TraceTable table, SearchStats stats) {
                 values.collect(table, request, stats);
@@ -46,7 +51,7 @@ public record TagValuesTask(
             }
 
             @Override
-            public Answer answer() {
+            public Answer.Values answer() {
                 return new Answer.Values(values.values());
             }
         };

@@ -7,11 +7,27 @@ import io.tempo.core.otlp.TraceCombiner;
 
 import java.util.List;
 
-/** What a job is asked. Immutable; shared by all jobs of a query. */
-public sealed interface Task {
+/**
+ * The question that a job answers. Immutable; shared by all jobs of a query.
+ *
+ * @param <A> the type of its answer
+ */
+public sealed interface Task<A extends Answer> {
+
+    /** The type of the answer to this task. */
+    Class<A> answerType();
+
+    /**
+     * The answer in the result of a job with this task.
+     *
+     * @throws ClassCastException if it is the result of another kind of task
+     */
+    default A answerOf(JobResult result) {
+        return answerType().cast(result.answer());
+    }
 
     /** A question that is answered by looking at whole tables. */
-    sealed interface OfTables extends Task
+    sealed interface OfTables<A extends Answer> extends Task<A>
             permits SearchTask, SeriesTask, TagNamesTask, TagValuesTask {
 
         /** First nanosecond of the window; unix time. */
@@ -21,17 +37,22 @@ public sealed interface Task {
         long endNanos();
 
         /** Begins an answer. */
-        TableVisitor begin(JobControl control);
+        TableVisitor<A> begin(JobControl control);
     }
 
     /** A question about traces by their ids. */
-    sealed interface OfTraces extends Task {}
+    sealed interface OfTraces<A extends Answer> extends Task<A> {}
 
     /** Finds out which places have spans of traces. */
-    record FindTraces(List<TraceId> ids) implements OfTraces {
+    record FindTraces(List<TraceId> ids) implements OfTraces<Answer.Places> {
 
         public FindTraces {
             ids = List.copyOf(ids);
+        }
+
+        @Override
+        public Class<Answer.Places> answerType() {
+            return Answer.Places.class;
         }
     }
 
@@ -45,7 +66,13 @@ public sealed interface Task {
      * @param maxBytes how large the spans may be together, encoded; one always comes
      */
     record ReadTrace(TraceId id, SpanFilter filter, Span begin, long maxBytes)
-            implements OfTraces {}
+            implements OfTraces<Answer.Spans> {
+
+        @Override
+        public Class<Answer.Spans> answerType() {
+            return Answer.Spans.class;
+        }
+    }
 
     /**
      * Reads the outline of a trace, the oldest spans first, in as many answers as it takes.
@@ -55,5 +82,11 @@ public sealed interface Task {
      * @param maxBytes how large the answer may be, encoded; one span always comes
      */
     record ReadOutline(TraceId id, SpanFilter filter, SpanPlace begin, long maxBytes)
-            implements OfTraces {}
+            implements OfTraces<Answer.Outline> {
+
+        @Override
+        public Class<Answer.Outline> answerType() {
+            return Answer.Outline.class;
+        }
+    }
 }

@@ -100,7 +100,7 @@ final class JobCodec {
         return new IllegalArgumentException("recent data is asked for where it is");
     }
 
-    private static Window window(Task.OfTables task) {
+    private static Window window(Task.OfTables<?> task) {
         return Window.newBuilder()
                 .setStartNanos(task.startNanos())
                 .setEndNanos(task.endNanos())
@@ -177,7 +177,7 @@ final class JobCodec {
         return new Job(new TenantId(message.getTenant()), task(message), scope(message));
     }
 
-    private static Task task(JobMessage message) {
+    private static Task<?> task(JobMessage message) {
         return switch (message.getTaskCase()) {
             case SEARCH -> search(message.getSearch());
             case SERIES -> series(message.getSeries());

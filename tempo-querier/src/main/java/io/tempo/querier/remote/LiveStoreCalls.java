@@ -105,8 +105,8 @@ final class LiveStoreCalls implements AutoCloseable {
 
     private Duration timeout() {
         return switch (job.task()) {
-            case Task.OfTables task -> client.settings().tableTimeout();
-            case Task.OfTraces task -> client.settings().traceTimeout();
+            case Task.OfTables<?> task -> client.settings().tableTimeout();
+            case Task.OfTraces<?> task -> client.settings().traceTimeout();
         };
     }
 

@@ -247,7 +247,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
     static JobResult nothing(Job job, JobControl control, String reason) {
         Answer answer =
                 switch (job.task()) {
-                    case Task.OfTables task -> task.begin(control).answer();
+                    case Task.OfTables<?> task -> task.begin(control).answer();
                     case Task.FindTraces task -> new Answer.Places(List.of());
                     case Task.ReadTrace task ->
                             new Answer.Spans(

@@ -119,7 +119,7 @@ final class QueriesAtOnceTest {
                         case 1 -> new Scope.StoredBlock(null, 0, 1);
                         default -> new Scope.Partitions(index, StoredBlocks.NONE);
                     };
-            Task task = new Task.FindTraces(List.of(new TraceId(number + 1, index)));
+            Task<?> task = new Task.FindTraces(List.of(new TraceId(number + 1, index)));
             return PlannedJob.ofAnyTime(new Job(new TenantId("t"), task, scope), "a place");
         }
 
