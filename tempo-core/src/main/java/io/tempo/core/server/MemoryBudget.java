@@ -29,6 +29,18 @@ public final class MemoryBudget {
         }
     }
 
+    /**
+     * Takes {@code bytes} for one of several holders, unless the holder would then have more than
+     * {@code ratio} times the bytes that remain free. With a ratio of 1, one greedy holder stops at
+     * half of the budget and n of them at 1/(n+1) each, so there is room for a newcomer without
+     * taking anything back (Choudhury and Hahne, Dynamic Queue Length Thresholds, 1998).
+     *
+     * @param held bytes that this holder has taken so far
+     */
+    public boolean tryAcquireShare(long bytes, long held, int ratio) {
+        return held + bytes <= ratio * (limit - used.get() - bytes) && tryAcquire(bytes);
+    }
+
     /** Gives back {@code bytes} taken before. */
     public void release(long bytes) {
         used.addAndGet(-bytes);
