@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
+import io.tempo.core.server.Gate;
 import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.distributor.Distributor;
@@ -64,7 +65,7 @@ public final class DistributorThroughput {
                 Receivers receivers =
                         new Receivers(
                                 new Distributor(sink, tenant -> NO_LIMITS, Duration.ZERO, registry),
-                                false,
+                                Gate.open(false),
                                 new MemoryBudget(heap / 8))) {
             while (sink.unreadyReason() != null) {
                 Thread.sleep(50);

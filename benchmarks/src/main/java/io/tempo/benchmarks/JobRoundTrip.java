@@ -6,10 +6,12 @@ import com.sun.management.OperatingSystemMXBean;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.auth.InternalToken;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
+import io.tempo.core.server.Gate;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -160,6 +162,7 @@ final class JobRoundTrip {
         for (int i = 0; i < queriers; i++) {
             pullers.add(
                     FrontendPullers.open(
+                            InternalToken.NONE,
                             config.querier(),
                             0,
                             Duration.ofSeconds(1),
@@ -200,11 +203,11 @@ final class JobRoundTrip {
                 new QueryApi(
                         frontend,
                         config.queryFrontend(),
-                        false,
                         tenant -> NO_LIMITS,
                         Clock.systemUTC());
         ServerBuilder server =
                 Server.builder().http(0).gracefulShutdownTimeout(Duration.ZERO, Duration.ZERO);
+        server.decorator(Gate.open(false));
         api.register(server, "");
         JobServer.register(server, queue, MAX_MESSAGE_BYTES);
         Server started = server.build();

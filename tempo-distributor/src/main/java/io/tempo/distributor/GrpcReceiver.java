@@ -3,6 +3,7 @@ package io.tempo.distributor;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.tempo.core.server.Admission;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.RawUnaryGrpcService;
 import io.tempo.core.server.RequestBody;
@@ -17,20 +18,17 @@ import java.util.concurrent.Executor;
 final class GrpcReceiver extends RawUnaryGrpcService {
 
     private final Distributor distributor;
-    private final TenantResolver tenants;
     private final Executor workers;
     private final WireFormat format;
 
     GrpcReceiver(
             Distributor distributor,
-            TenantResolver tenants,
             MemoryBudget budget,
             int maxMessageLength,
             Executor workers,
             WireFormat format) {
         super(budget, maxMessageLength);
         this.distributor = distributor;
-        this.tenants = tenants;
         this.workers = workers;
         this.format = format;
     }
@@ -38,12 +36,13 @@ final class GrpcReceiver extends RawUnaryGrpcService {
     @Override
     protected CompletionStage<byte[]> handle(
             ServiceRequestContext ctx, HttpRequest request, RequestBody message) {
-        return CompletableFuture.supplyAsync(() -> ingest(request, message), workers);
+        return CompletableFuture.supplyAsync(() -> ingest(ctx, request, message), workers);
     }
 
-    private byte[] ingest(HttpRequest request, RequestBody message) {
+    private byte[] ingest(
+            ServiceRequestContext ctx, HttpRequest request, RequestBody message) {
         try (message) {
-            var tenant = tenants.resolve(request.headers());
+            var tenant = Admission.of(ctx).tenant();
             unframe(request, message);
             var otlp = format.toOtlp(message.bytes(), message.length());
             Receipt receipt =

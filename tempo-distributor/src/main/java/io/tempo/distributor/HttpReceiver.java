@@ -12,6 +12,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
+import io.tempo.core.server.Admission;
 import io.tempo.core.server.BodyDecoder;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.RequestBody;
@@ -35,7 +36,6 @@ final class HttpReceiver implements HttpService {
     private static final Logger log = LoggerFactory.getLogger(HttpReceiver.class);
 
     private final Distributor distributor;
-    private final TenantResolver tenants;
     private final MemoryBudget budget;
     private final int maxBodyLength;
     private final Executor workers;
@@ -43,13 +43,11 @@ final class HttpReceiver implements HttpService {
 
     HttpReceiver(
             Distributor distributor,
-            TenantResolver tenants,
             MemoryBudget budget,
             int maxBodyLength,
             Executor workers,
             List<WireFormat> formats) {
         this.distributor = distributor;
-        this.tenants = tenants;
         this.budget = budget;
         this.maxBodyLength = maxBodyLength;
         this.workers = workers;
@@ -75,7 +73,7 @@ final class HttpReceiver implements HttpService {
         }
         return HttpResponse.of(
                 RequestBody.collect(ctx, request, budget, maxBodyLength)
-                        .thenApplyAsync(body -> ingest(request, body, format), workers)
+                        .thenApplyAsync(body -> ingest(ctx, request, body, format), workers)
                         .handle(
                                 (receipt, failure) ->
                                         failure == null
@@ -94,14 +92,15 @@ final class HttpReceiver implements HttpService {
         return null;
     }
 
-    private Receipt ingest(HttpRequest request, RequestBody body, WireFormat format) {
+    private Receipt ingest(
+            ServiceRequestContext ctx, HttpRequest request, RequestBody body, WireFormat format) {
         try (body) {
             String encoding = request.headers().get(HttpHeaderNames.CONTENT_ENCODING, "");
             if (!BodyDecoder.supports(encoding)) {
                 throw new RequestException(
                         Status.Code.INVALID_ARGUMENT, "unsupported Content-Encoding: " + encoding);
             }
-            var tenant = tenants.resolve(request.headers());
+            var tenant = Admission.of(ctx).tenant();
             BodyDecoder.decode(body, encoding, maxBodyLength);
             var otlp = format.toOtlp(body.bytes(), body.length());
             return distributor.ingest(tenant, otlp.bytes(), otlp.length(), Transport.HTTP);

@@ -6,7 +6,9 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.tempo.core.config.CorsConfig;
+import io.tempo.core.server.Access;
 import io.tempo.core.server.CrossOrigin;
+import io.tempo.core.server.Gate;
 import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.NotFound;
@@ -46,18 +48,18 @@ public final class Receivers implements AutoCloseable {
     private final List<Server> servers = new ArrayList<>();
 
     private final Distributor distributor;
-    private final TenantResolver tenants;
+    private final Gate gate;
     private final MemoryBudget budget;
 
     /**
      * Receivers that store nothing until {@link #startHttp} and {@link #startGrpc}.
      *
-     * @param multitenancy whether requests must name their tenant
+     * @param gate checks requests and finds their tenants
      * @param budget bytes of request bodies held at the same time
      */
-    public Receivers(Distributor distributor, boolean multitenancy, MemoryBudget budget) {
+    public Receivers(Distributor distributor, Gate gate, MemoryBudget budget) {
         this.distributor = distributor;
-        this.tenants = new TenantResolver(multitenancy);
+        this.gate = gate;
         this.budget = budget;
     }
 
@@ -79,11 +81,11 @@ public final class Receivers implements AutoCloseable {
                 OTLP_HTTP_PATH,
                 new HttpReceiver(
                                 distributor,
-                                tenants,
                                 budget,
                                 maxBodyLength,
                                 workers,
                                 List.of(PROTOBUF, JSON))
+                        .decorate(Access.WRITE)
                         .decorate(CrossOrigin.forSpans(cors)));
         return start(builder);
     }
@@ -99,13 +101,13 @@ public final class Receivers implements AutoCloseable {
         ServerBuilder builder = builder(address, tls);
         builder.service(
                 OTLP_GRPC_PATH,
-                new GrpcReceiver(
-                        distributor, tenants, budget, maxMessageLength, workers, PROTOBUF));
+                new GrpcReceiver(distributor, budget, maxMessageLength, workers, PROTOBUF)
+                        .decorate(Access.WRITE));
         return start(builder);
     }
 
-    private static ServerBuilder builder(InetSocketAddress address, ListenerTls tls) {
-        return Servers.builder(address, tls, STOP_TIME)
+    private ServerBuilder builder(InetSocketAddress address, ListenerTls tls) {
+        return Servers.builder(address, tls, gate, STOP_TIME)
                 .maxRequestLength(0)
                 .http1MaxChunkSize(PIECE_BYTES)
                 .childChannelOption(
@@ -121,7 +123,9 @@ public final class Receivers implements AutoCloseable {
     }
 
     private int start(ServerBuilder builder) throws IOException {
-        builder.serviceUnder("/", (ctx, req) -> NotFound.answer(req.headers()).toHttpResponse());
+        builder.serviceUnder(
+                "/",
+                Access.OPEN.apply((ctx, req) -> NotFound.answer(req.headers()).toHttpResponse()));
         Server server = builder.build();
         servers.add(server);
         return Servers.start(server);

@@ -22,6 +22,7 @@ import io.opentelemetry.sdk.trace.export.SpanExporter;
 import io.tempo.core.config.CorsConfig;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.server.Gate;
 import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.testing.Eventually;
@@ -97,7 +98,7 @@ class ReceiversTest {
         return new Receivers(
                 new Distributor(
                         sink, t -> limits, Duration.ofSeconds(5), new SimpleMeterRegistry()),
-                multitenancy,
+                Gate.open(multitenancy),
                 memory);
     }
 

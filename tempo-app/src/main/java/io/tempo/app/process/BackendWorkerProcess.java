@@ -22,7 +22,8 @@ final class BackendWorkerProcess implements Composition {
                         "backend-scheduler-client",
                         SchedulerClient.open(
                                 config.backendWorker().backendSchedulerAddr(),
-                                config.backendSchedulerClient().grpcClientConfig()));
+                                config.backendSchedulerClient().grpcClientConfig(),
+                                shell.internalToken()));
         shell.listen();
         BackendWorker worker =
                 BlockCare.worker(

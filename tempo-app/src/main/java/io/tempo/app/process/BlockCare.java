@@ -46,7 +46,7 @@ final class BlockCare {
                         shell.clock(),
                         shell.metrics());
         scheduler.register(shell.http());
-        new RedactionApi(scheduler.redactions(), shell.config().multitenancyEnabled())
+        new RedactionApi(scheduler.redactions())
                 .register(shell.http(), shell.config().httpApiPrefix());
         return shell.serving("backend-scheduler", scheduler);
     }

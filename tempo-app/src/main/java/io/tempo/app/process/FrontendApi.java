@@ -42,7 +42,6 @@ final class FrontendApi {
                 new QueryApi(
                         frontend,
                         config.queryFrontend(),
-                        config.multitenancyEnabled(),
                         shell.tenants()::queryLimits,
                         shell.clock());
         shell.serving("query-frontend", api);

@@ -3,6 +3,7 @@ package io.tempo.app.process;
 import io.tempo.core.config.MetricsGeneratorConfig;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.overrides.Overrides;
+import io.tempo.core.server.Access;
 import io.tempo.metricsgen.MetricsGenerator;
 import io.tempo.metricsgen.SpanTap;
 import io.tempo.metricsgen.remotewrite.RemoteWrite;
@@ -54,7 +55,10 @@ final class GeneratorPart {
                         shell.metrics());
         shell.intake("metrics-generator", generator);
         shell.page(generator.page());
-        shell.http().route().get(SeriesPage.PATH).build(new SeriesPage(shell, generator));
+        shell.http()
+                .route()
+                .get(SeriesPage.PATH)
+                .build(Access.READ.apply(new SeriesPage(shell, generator)));
         generator.start();
         return generator;
     }

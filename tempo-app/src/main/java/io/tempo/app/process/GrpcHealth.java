@@ -4,6 +4,7 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.tempo.core.server.Access;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.RawUnaryGrpcService;
 import io.tempo.core.server.Readiness;
@@ -27,7 +28,8 @@ final class GrpcHealth extends RawUnaryGrpcService {
     }
 
     static void register(ServerBuilder server, Readiness readiness) {
-        server.service("/grpc.health.v1.Health/Check", new GrpcHealth(readiness));
+        server.service(
+                "/grpc.health.v1.Health/Check", Access.OPEN.apply(new GrpcHealth(readiness)));
     }
 
     @Override

@@ -36,7 +36,7 @@ final class Intake {
                         "distributor",
                         new Receivers(
                                 distributor,
-                                config.multitenancyEnabled(),
+                                shell.gate(),
                                 new MemoryBudget(shell.memory().requestBodyBytes())));
         return new Intake(http(config, receivers), grpc(config, receivers));
     }

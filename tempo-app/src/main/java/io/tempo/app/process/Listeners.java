@@ -5,6 +5,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 
 import io.tempo.core.config.ListenerTlsConfig;
 import io.tempo.core.config.ServerConfig;
+import io.tempo.core.server.Gate;
 import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.PlainErrors;
 import io.tempo.core.server.Servers;
@@ -44,12 +45,13 @@ final class Listeners implements AutoCloseable {
      *
      * @throws IOException naming the key, and the file, of a certificate or key that cannot be used
      */
-    Listeners(ServerConfig config) throws IOException {
+    Listeners(ServerConfig config, Gate gate) throws IOException {
         http =
                 listener(
                                 ListenAddress.of(
                                         config.httpListenAddress(), config.httpListenPort()),
                                 tls("http", config, config.httpTlsConfig()),
+                                gate,
                                 config.httpListenConnLimit())
                         .idleTimeout(config.httpServerIdleTimeout())
                         .requestTimeout(config.httpServerWriteTimeout());
@@ -58,6 +60,7 @@ final class Listeners implements AutoCloseable {
                                 ListenAddress.of(
                                         config.grpcListenAddress(), config.grpcListenPort()),
                                 tls("grpc", config, config.grpcTlsConfig()),
+                                gate,
                                 0)
                         // Streams have limits of their own; nothing else on this port takes long.
                         .requestTimeout(Duration.ZERO)
@@ -85,9 +88,9 @@ final class Listeners implements AutoCloseable {
     }
 
     private static ServerBuilder listener(
-            InetSocketAddress address, ListenerTls tls, int maxConnections) {
+            InetSocketAddress address, ListenerTls tls, Gate gate, int maxConnections) {
         ServerBuilder server =
-                Servers.builder(address, tls, STOP_TIME)
+                Servers.builder(address, tls, gate, STOP_TIME)
                         .maxRequestLength(1 << 20)
                         .http1MaxInitialLineLength(MAX_URL_BYTES)
                         .http2MaxHeaderListSize(MAX_URL_BYTES)

@@ -23,7 +23,9 @@ final class QuerierProcess implements Composition {
         PartitionOwners owners =
                 shell.serving("partition-ring", new PartitionOwners(config.ingest().kafka()));
         LiveStoreClient liveStores =
-                shell.serving("live-store-client", LiveStoreClient.open(config, owners));
+                shell.serving(
+                        "live-store-client",
+                        LiveStoreClient.open(config, owners, shell.internalToken()));
         Querier querier =
                 new Querier(StoredBlocks.open(shell), liveStores)
                         .with(new TableMemory(shell.memory().tableBytes(), () -> 0));
@@ -33,6 +35,7 @@ final class QuerierProcess implements Composition {
         shell.listen();
         FrontendPullers pullers =
                 FrontendPullers.open(
+                        shell.internalToken(),
                         config.querier(),
                         scans(config.storage().trace().backend()),
                         config.server().gracefulShutdownTimeout(),

@@ -46,7 +46,7 @@ final class QueryFrontendProcess implements Composition {
                         BackendScheduler.STATE,
                         "query-frontend " + HostName.get(),
                         shell.clock());
-        new RedactionApi(Redactions.of(state, shell.clock()), config.multitenancyEnabled())
+        new RedactionApi(Redactions.of(state, shell.clock()))
                 .register(shell.http(), config.httpApiPrefix());
         PartitionPages pages = new PartitionPages(shell);
         shell.page(pages.owners(owners));

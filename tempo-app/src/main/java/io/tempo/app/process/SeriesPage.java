@@ -8,7 +8,10 @@ import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.grpc.Status;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.server.Admission;
+import io.tempo.core.server.RequestException;
 import io.tempo.metricsgen.MetricsGenerator;
 import io.tempo.metricsgen.scrape.ScrapePage;
 
@@ -28,15 +31,14 @@ record SeriesPage(Shell shell, MetricsGenerator generator) implements HttpServic
         RequestHeaders headers = request.headers();
         TenantId tenant;
         try {
-            tenant =
-                    shell.config().multitenancyEnabled()
-                            ? TenantId.parse(
-                                    headers.get(
-                                            "x-scope-orgid", ctx.queryParams().get("tenant", "")))
-                            : TenantId.SINGLE_TENANT;
-        } catch (IllegalArgumentException e) {
-            return HttpResponse.of(
-                    HttpStatus.BAD_REQUEST, MediaType.PLAIN_TEXT_UTF_8, e.getMessage() + "\n");
+            tenant = Admission.of(ctx).tenantOr(ctx.queryParam("tenant"));
+        } catch (RequestException e) {
+            // A missing tenant is a 400 on this page.
+            HttpStatus status =
+                    e.code() == Status.Code.PERMISSION_DENIED
+                            ? HttpStatus.FORBIDDEN
+                            : HttpStatus.BAD_REQUEST;
+            return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, e.getMessage() + "\n");
         }
         String traceIdLabel =
                 shell.tenants().overrides().forTenant(tenant).metricsGenerator().traceIdLabel();

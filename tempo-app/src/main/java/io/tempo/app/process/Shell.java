@@ -9,11 +9,13 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.core.metrics.Info;
+import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.core.server.AdminRoutes;
 import io.tempo.core.server.BuildInfo;
+import io.tempo.core.server.Gate;
 import io.tempo.core.server.Readiness;
 import io.tempo.core.server.StatusPage;
 
@@ -48,6 +50,7 @@ final class Shell implements AutoCloseable {
     private final CompletableFuture<String> failure = new CompletableFuture<>();
     private final Overrides overrides;
     private final TenantSettings tenants;
+    private final Gate gate;
     private final Listeners listeners;
     private final Readiness.Service server;
 
@@ -60,7 +63,8 @@ final class Shell implements AutoCloseable {
         this.loaded = loaded;
         Config config = loaded.config();
         memory = MemoryShares.of(config.target(), Runtime.getRuntime().maxMemory());
-        listeners = new Listeners(config.server());
+        gate = Gate.open(config.multitenancyEnabled());
+        listeners = new Listeners(config.server(), gate);
         bindMetrics();
         overrides = Overrides.start(config.overrides(), loaded.expandEnvironment());
         serving("overrides", overrides);
@@ -107,6 +111,16 @@ final class Shell implements AutoCloseable {
 
     TenantSettings tenants() {
         return tenants;
+    }
+
+    /** Checks the requests of every listener of this process. */
+    Gate gate() {
+        return gate;
+    }
+
+    /** The credentials for calls to other components and peers. */
+    InternalToken internalToken() {
+        return InternalToken.NONE;
     }
 
     /** Adds a part that others need until they have stopped; it runs. */

@@ -12,6 +12,8 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 
+import io.tempo.core.server.Access;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -86,7 +88,10 @@ public final class WebUi {
     }
 
     private static void route(ServerBuilder server, String path, HttpService service) {
-        server.route().path(path).methods(HttpMethod.GET, HttpMethod.HEAD).build(service);
+        server.route()
+                .path(path)
+                .methods(HttpMethod.GET, HttpMethod.HEAD)
+                .build(Access.OPEN.apply(service));
     }
 
     private static HttpResponse redirect(String relative) {

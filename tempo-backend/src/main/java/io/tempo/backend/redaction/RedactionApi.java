@@ -7,12 +7,14 @@ import com.linecorp.armeria.common.AggregatedHttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
-import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.model.TenantId;
+import io.tempo.core.server.Access;
+import io.tempo.core.server.Admission;
+import io.tempo.core.server.RequestException;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,19 +32,12 @@ public final class RedactionApi {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedactionApi.class);
     private static final String PATH = "/api/redactions";
-    private static final String TENANT = "x-scope-orgid";
 
     private final Redactions redactions;
-    private final boolean multitenancy;
 
-    /**
-     * An API that serves nothing yet.
-     *
-     * @param multitenancy whether requests must name their tenant
-     */
-    public RedactionApi(Redactions redactions, boolean multitenancy) {
+    /** An API that serves nothing yet. */
+    public RedactionApi(Redactions redactions) {
         this.redactions = redactions;
-        this.multitenancy = multitenancy;
     }
 
     /** Answers a tenant; may block. */
@@ -58,10 +53,23 @@ public final class RedactionApi {
     public void register(ServerBuilder http, String prefix) {
         http.route()
                 .post(prefix + PATH)
-                .build(service((tenant, request) -> submit(tenant, request.content().array())));
-        http.route().get(prefix + PATH).build(service((tenant, request) -> list(tenant)));
+                .decorator(Access.ADMIN)
+                .build(
+                        (ctx, request) ->
+                                service(
+                                                (tenant, whole) ->
+                                                        submit(
+                                                                tenant,
+                                                                whole.content().array(),
+                                                                Admission.of(ctx).caller()))
+                                        .serve(ctx, request));
+        http.route()
+                .get(prefix + PATH)
+                .decorator(Access.ADMIN)
+                .build(service((tenant, request) -> list(tenant)));
         http.route()
                 .get(prefix + PATH + "/{id}")
+                .decorator(Access.ADMIN)
                 .build(
                         (ctx, request) ->
                                 service((tenant, r) -> one(tenant, ctx.pathParam("id")))
@@ -82,9 +90,9 @@ public final class RedactionApi {
     private HttpResponse answer(
             Endpoint endpoint, AggregatedHttpRequest request, ServiceRequestContext ctx) {
         try {
-            return endpoint.serve(tenant(request.headers()), request);
-        } catch (TenantMissingException e) {
-            return text(HttpStatus.UNAUTHORIZED, TenantId.MISSING);
+            return endpoint.serve(Admission.of(ctx).tenant(), request);
+        } catch (RequestException e) {
+            return text(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
         } catch (IllegalArgumentException e) {
             return text(HttpStatus.BAD_REQUEST, e.getMessage());
         } catch (IllegalStateException e) {
@@ -99,25 +107,15 @@ public final class RedactionApi {
         return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, message + "\n");
     }
 
-    private static final class TenantMissingException extends IllegalArgumentException {
-        private static final long serialVersionUID = 1L;
-    }
-
-    private TenantId tenant(RequestHeaders headers) {
-        if (!multitenancy) {
-            return TenantId.SINGLE_TENANT;
-        }
-        List<String> values = headers.getAll(TENANT).stream().distinct().toList();
-        if (values.size() != 1 || values.getFirst().isEmpty()) {
-            throw new TenantMissingException();
-        }
-        return TenantId.parse(values.getFirst());
-    }
-
-    private HttpResponse submit(TenantId tenant, byte[] body) throws IOException {
+    private HttpResponse submit(TenantId tenant, byte[] body, String caller) throws IOException {
         RedactionRequest request = RedactionRequest.parse(body);
         Redaction redaction = redactions.submit(tenant, request.traces(), request.dryRun());
-        LOG.info("redaction {} of tenant {}: {}", redaction.id(), tenant, redaction.what());
+        LOG.info(
+                "redaction {} of tenant {} requested by {}: {}",
+                redaction.id(),
+                tenant,
+                caller,
+                redaction.what());
         return HttpResponse.of(
                 HttpStatus.ACCEPTED, MediaType.JSON_UTF_8, view(redaction).toString());
     }

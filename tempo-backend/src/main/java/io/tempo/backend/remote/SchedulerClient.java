@@ -7,6 +7,7 @@ import io.grpc.StatusRuntimeException;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.JobResult;
 import io.tempo.backend.job.JobSource;
+import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.core.tempopb.BackendSchedulerGrpc.BackendSchedulerBlockingStub;
@@ -51,10 +52,11 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
      * @throws IllegalArgumentException if it is no host and port
      * @throws IOException naming the key of a certificate or key that cannot be used
      */
-    public static SchedulerClient open(String address, GrpcClientConfig client) throws IOException {
+    public static SchedulerClient open(String address, GrpcClientConfig client, InternalToken token)
+            throws IOException {
         return new SchedulerClient(
                 endpoint(address),
-                GrpcChannels.of("backend_scheduler_client.grpc_client_config", client));
+                GrpcChannels.of("backend_scheduler_client.grpc_client_config", client, token));
     }
 
     /**

@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.JobSource;
+import io.tempo.core.server.Access;
 import io.tempo.core.tempopb.BackendSchedulerGrpc;
 import io.tempo.core.tempopb.JobStatus;
 import io.tempo.core.tempopb.NextJobRequest;
@@ -48,7 +49,8 @@ public final class SchedulerServer extends BackendSchedulerGrpc.BackendScheduler
                         // Components speak nothing else.
                         .supportedSerializationFormats(GrpcSerializationFormats.PROTO)
                         .useBlockingTaskExecutor(true)
-                        .build());
+                        .build(),
+                Access.INTERNAL);
     }
 
     @Override

@@ -17,6 +17,7 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.StorageConfig;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.server.Access;
 import io.tempo.core.storage.ThreadPools;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -331,6 +332,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     public void register(ServerBuilder http) {
         http.route()
                 .get("/status/backendscheduler")
+                .decorator(Access.OPERATOR)
                 .build(
                         (ctx, request) ->
                                 HttpResponse.of(

@@ -16,6 +16,7 @@ import io.tempo.backend.job.JobKind;
 import io.tempo.backend.job.JobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.backend.job.TraceSelector;
+import io.tempo.core.auth.InternalToken;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.model.TenantId;
@@ -76,7 +77,8 @@ class SchedulerClientTest {
         client =
                 SchedulerClient.open(
                         "localhost:" + server.activeLocalPort(),
-                        ConfigLoader.defaults().backendSchedulerClient().grpcClientConfig());
+                        ConfigLoader.defaults().backendSchedulerClient().grpcClientConfig(),
+                        InternalToken.NONE);
     }
 
     @AfterEach

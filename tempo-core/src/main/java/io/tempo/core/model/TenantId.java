@@ -25,6 +25,9 @@ public record TenantId(String value) implements Comparable<TenantId> {
     /** What is said where an id is needed and none, or an empty one, was given. */
     public static final String MISSING = "no org id";
 
+    /** The error where one id is needed and several were given. */
+    public static final String SEVERAL = "multiple org IDs present";
+
     private static final String PUNCTUATION = "!-_.*'()";
 
     /**
@@ -71,7 +74,7 @@ public record TenantId(String value) implements Comparable<TenantId> {
         if (header.indexOf('|') >= 0) {
             List<TenantId> several = parseAll(header);
             if (several.size() > 1) {
-                throw new IllegalArgumentException("multiple org IDs present");
+                throw new IllegalArgumentException(SEVERAL);
             }
             return several.getFirst();
         }

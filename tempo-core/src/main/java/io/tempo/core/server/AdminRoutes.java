@@ -68,13 +68,20 @@ public final class AdminRoutes {
      * @param apiPrefix what the paths of the API begin with; may be ""
      */
     public void register(ServerBuilder server, String apiPrefix) {
-        server.service("/ready", (ctx, req) -> ready());
-        server.route().get("/metrics").build((ctx, req) -> metrics());
-        server.route().get("/status").build(blocking(this::status));
-        server.route().get("/status/{endpoint}").build(blocking(this::statusPart));
-        server.route().get(apiPrefix + "/api/status/buildinfo").build((ctx, req) -> buildInfo());
+        server.service("/ready", Access.OPEN.apply((ctx, req) -> ready()));
+        server.route().get("/metrics").build(Access.METRICS.apply((ctx, req) -> metrics()));
+        server.route()
+                .get("/status/version")
+                .build(Access.OPEN.apply((ctx, req) -> statusPart(ctx, "version")));
+        server.route().get("/status").build(forOperators(this::status));
+        server.route()
+                .get("/status/{endpoint}")
+                .build(forOperators(ctx -> statusPart(ctx, ctx.pathParam("endpoint"))));
+        server.route()
+                .get(apiPrefix + "/api/status/buildinfo")
+                .build(Access.READ.apply((ctx, req) -> buildInfo()));
         for (StatusPage page : pages) {
-            server.route().get(page.path()).build(blocking(ctx -> serve(page, ctx)));
+            server.route().get(page.path()).build(forOperators(ctx -> serve(page, ctx)));
         }
     }
 
@@ -95,8 +102,9 @@ public final class AdminRoutes {
         HttpResponse serve(ServiceRequestContext ctx);
     }
 
-    private static HttpService blocking(Page page) {
-        return (ctx, req) -> HttpResponse.of(() -> page.serve(ctx), ctx.blockingTaskExecutor());
+    private static HttpService forOperators(Page page) {
+        return Access.OPERATOR.apply(
+                (ctx, req) -> HttpResponse.of(() -> page.serve(ctx), ctx.blockingTaskExecutor()));
     }
 
     private HttpResponse ready() {
@@ -137,14 +145,14 @@ public final class AdminRoutes {
         return text(HttpStatus.OK, all.toString());
     }
 
-    private HttpResponse statusPart(ServiceRequestContext ctx) {
+    private HttpResponse statusPart(ServiceRequestContext ctx, String name) {
         String mode = mode(ctx);
         if (!mode.isEmpty() && !mode.equals("diff") && !mode.equals("defaults")) {
             return text(
                     HttpStatus.INTERNAL_SERVER_ERROR,
                     "unknown value for mode query parameter: " + mode);
         }
-        return part(ctx, ctx.pathParam("endpoint"), mode)
+        return part(ctx, name, mode)
                 .map(page -> text(HttpStatus.OK, page))
                 .orElseGet(() -> text(HttpStatus.NOT_FOUND, "404 page not found\n"));
     }

@@ -8,10 +8,12 @@ import com.linecorp.armeria.client.grpc.GrpcClients;
 import com.linecorp.armeria.common.Scheme;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.TlsKeyPair;
+import com.linecorp.armeria.common.auth.AuthToken;
 import com.linecorp.armeria.common.grpc.GrpcSerializationFormats;
 
 import io.grpc.Codec;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.ClientTlsConfig;
 import io.tempo.core.config.GrpcClientConfig;
 
@@ -42,20 +44,29 @@ public final class GrpcChannels implements AutoCloseable {
     private static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
     private final GrpcClientConfig config;
+    private final InternalToken token;
     private final ClientFactory connections;
 
-    private GrpcChannels(GrpcClientConfig config, ClientFactory connections) {
+    private GrpcChannels(GrpcClientConfig config, InternalToken token, ClientFactory connections) {
         this.config = config;
+        this.token = token;
         this.connections = connections;
+    }
+
+    /** As {@link #of(String, GrpcClientConfig, InternalToken)}, for calls without credentials. */
+    public static GrpcChannels of(String key, GrpcClientConfig config) throws IOException {
+        return of(key, config, InternalToken.NONE);
     }
 
     /**
      * Channels as configured.
      *
      * @param key of the configuration, for errors: {@code querier.frontend_worker...}
+     * @param token sent with every call, for routes with {@link Access#INTERNAL}
      * @throws IOException naming the key of a file of certificates or keys that cannot be used
      */
-    public static GrpcChannels of(String key, GrpcClientConfig config) throws IOException {
+    public static GrpcChannels of(String key, GrpcClientConfig config, InternalToken token)
+            throws IOException {
         Duration connect = config.connectTimeout();
         ClientFactoryBuilder builder =
                 ClientFactory.builder()
@@ -66,7 +77,7 @@ public final class GrpcChannels implements AutoCloseable {
             tls(key, config.tls(), builder);
         }
         try {
-            return new GrpcChannels(config, builder.build());
+            return new GrpcChannels(config, token, builder.build());
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new IOException(key + ": TLS cannot be set up: " + reason(e), e);
         }
@@ -150,6 +161,7 @@ public final class GrpcChannels implements AutoCloseable {
                         .writeTimeout(Duration.ZERO)
                         .maxResponseLength(0)
                         .maxResponseMessageLength(config.maxRecvMsgSize());
+        token.secret().ifPresent(secret -> builder.auth(AuthToken.ofOAuth2(secret)));
         if (config.grpcCompression().equals("gzip")) {
             builder.compressor(new Codec.Gzip());
         }

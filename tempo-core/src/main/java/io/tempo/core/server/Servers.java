@@ -4,6 +4,7 @@ import com.linecorp.armeria.common.Flags;
 import com.linecorp.armeria.common.util.TransportType;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.ServiceConfig;
 
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
@@ -37,11 +38,12 @@ public final class Servers {
     /**
      * A server that listens at an address.
      *
+     * @param gate checks all its requests
      * @param stopTime how long running requests may take to end once it is told to stop
      * @throws IllegalArgumentException if the address has a host that there is not
      */
     public static ServerBuilder builder(
-            InetSocketAddress address, ListenerTls tls, Duration stopTime) {
+            InetSocketAddress address, ListenerTls tls, Gate gate, Duration stopTime) {
         if (address.isUnresolved()) {
             throw new IllegalArgumentException(
                     "cannot listen at %s: there is no such host".formatted(address(address)));
@@ -53,7 +55,8 @@ public final class Servers {
                         .bossGroupFactory(Servers::acceptor)
                         .gracefulShutdownTimeout(QUIET, atLeast(stopTime, QUIET))
                         .connectionDrainDuration(DRAIN)
-                        .disableServerHeader();
+                        .disableServerHeader()
+                        .decorator(gate);
         tls.listen(server, address);
         if (!tls.enabled()) {
             server.childChannelPipelineCustomizer(HttpUpgrades::refuse);
@@ -69,8 +72,15 @@ public final class Servers {
      * Starts a server; gives its port.
      *
      * @throws IOException saying where it cannot listen, and why: the port is taken
+     * @throws IllegalStateException if a route has declared no {@link Access}
      */
     public static int start(Server server) throws IOException {
+        for (ServiceConfig route : server.serviceConfigs()) {
+            if (Access.of(route).isEmpty()) {
+                throw new IllegalStateException(
+                        "route " + route.route().patternString() + " declares no access");
+            }
+        }
         try {
             server.start().join();
         } catch (CompletionException e) {

@@ -38,7 +38,7 @@ final class CrossOriginTest {
                                 (ctx, request) ->
                                         HttpResponse.of("query " + queries.incrementAndGet()))
                         .build();
-        Servers.start(server);
+        server.start().join();
     }
 
     @AfterEach

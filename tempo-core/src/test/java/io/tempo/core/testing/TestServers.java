@@ -2,6 +2,7 @@ package io.tempo.core.testing;
 
 import com.linecorp.armeria.server.ServerBuilder;
 
+import io.tempo.core.server.Gate;
 import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.Servers;
 
@@ -15,7 +16,12 @@ public final class TestServers {
 
     /** On a port that the system chooses, without TLS; stops at once, whatever is under way. */
     public static ServerBuilder builder() {
-        return Servers.builder(new InetSocketAddress(0), ListenerTls.NONE, Duration.ZERO)
+        return builder(Gate.open(false));
+    }
+
+    /** The same with a gate of the test's own. */
+    public static ServerBuilder builder(Gate gate) {
+        return Servers.builder(new InetSocketAddress(0), ListenerTls.NONE, gate, Duration.ZERO)
                 .gracefulShutdownTimeout(Duration.ZERO, Duration.ZERO)
                 .connectionDrainDuration(Duration.ZERO);
     }

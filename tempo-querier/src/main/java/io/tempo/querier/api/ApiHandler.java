@@ -56,7 +56,7 @@ final class ApiHandler {
 
     private HttpResponse answer(Endpoint endpoint, ServiceRequestContext ctx, HttpRequest request) {
         try {
-            List<TenantId> of = tenants.resolve(request.headers());
+            List<TenantId> of = tenants.resolve(ctx);
             denied.check(request.path());
             return endpoint.serve(ctx, request, of);
         } catch (Exception | Error e) {

@@ -12,6 +12,7 @@ import com.linecorp.armeria.server.grpc.GrpcService;
 import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
+import io.tempo.core.server.Access;
 
 import java.util.concurrent.CompletableFuture;
 
@@ -41,7 +42,7 @@ final class LazyGrpcService implements HttpService {
         String path = prefix + "/" + methods.getServiceDescriptor().getName();
         LazyGrpcService lazy = new LazyGrpcService(methods, path);
         for (MethodDescriptor<?, ?> method : methods.getServiceDescriptor().getMethods()) {
-            server.service(path + "/" + method.getBareMethodName(), lazy);
+            server.service(path + "/" + method.getBareMethodName(), Access.READ.apply(lazy));
         }
     }
 

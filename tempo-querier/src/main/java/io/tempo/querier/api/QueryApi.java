@@ -8,6 +8,7 @@ import com.linecorp.armeria.server.encoding.EncodingService;
 
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.server.Access;
 import io.tempo.querier.frontend.QueryFrontend;
 
 import java.time.Clock;
@@ -37,16 +38,14 @@ public final class QueryApi implements AutoCloseable {
     /**
      * An API.
      *
-     * @param multitenancy whether queries must name their tenant
      * @param limits what a tenant's queries may do now
      */
     public QueryApi(
             QueryFrontend frontend,
             QueryFrontendConfig config,
-            boolean multitenancy,
             Function<TenantId, QueryLimits> limits,
             Clock clock) {
-        QueryTenants tenants = new QueryTenants(multitenancy, config.multiTenantQueriesEnabled());
+        QueryTenants tenants = new QueryTenants(config.multiTenantQueriesEnabled());
         this.handler = new ApiHandler(threads, tenants, new UrlDenyList(config.urlDenyList()));
         this.traces = new TraceApi(frontend, config, t -> limits.apply(t).maxBytesPerTrace());
         this.search = new SearchApi(frontend, config, limits, clock);
@@ -78,7 +77,9 @@ public final class QueryApi implements AutoCloseable {
      */
     public void register(ServerBuilder server, String prefix) {
         String api = prefix + "/api";
-        server.service(api + "/echo", (ctx, request) -> ApiHandler.text(HttpStatus.OK, "echo\n"));
+        server.service(
+                api + "/echo",
+                Access.READ.apply((ctx, request) -> ApiHandler.text(HttpStatus.OK, "echo\n")));
         add(server, api + "/traces/{traceID}", traces::v1);
         add(server, api + "/v2/traces/diff", differences::diff);
         add(server, api + "/v2/traces/{traceID}", traces::v2);
@@ -96,7 +97,8 @@ public final class QueryApi implements AutoCloseable {
         add(server, "regex:^" + api + "/search/tag/(?<tagName>.+)/values$", tags::valuesV1);
         add(server, "regex:^" + api + "/v2/search/tag/(?<tagName>.+)/values$", tags::valuesV2);
         // Not compressed: a stream's events must not wait for each other.
-        mcp.ifPresent(m -> server.service(api + "/mcp", handler.service(m::serve)));
+        mcp.ifPresent(
+                m -> server.service(api + "/mcp", Access.MCP.apply(handler.service(m::serve))));
     }
 
     /**
@@ -120,7 +122,7 @@ public final class QueryApi implements AutoCloseable {
             String path,
             ApiHandler.Endpoint endpoint,
             List<StreamEncoderFactory> encoders) {
-        HttpService service = handler.service(endpoint);
+        HttpService service = Access.READ.apply(handler.service(endpoint));
         server.service(
                 path,
                 service.decorate(

@@ -1,38 +1,31 @@
 package io.tempo.querier.api;
 
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.grpc.Status;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.server.Admission;
+import io.tempo.core.server.RequestException;
 
 import java.util.List;
 
 /**
- * Whose data a query reads.
+ * The tenants that a query reads, with refusals in the form of the query API.
  *
- * @param multitenancy whether queries must name their tenant; if not it is always {@code
- *     single-tenant}
  * @param several whether a query may name several, joined by {@code |}
  */
-record QueryTenants(boolean multitenancy, boolean several) {
-
-    private static final String HEADER = "x-scope-orgid";
+record QueryTenants(boolean several) {
 
     /** The tenants of a request, sorted, each once. */
-    List<TenantId> resolve(RequestHeaders headers) throws ApiException {
-        if (!multitenancy) {
-            return List.of(TenantId.SINGLE_TENANT);
-        }
-        List<String> values = headers.getAll(HEADER).stream().distinct().toList();
-        if (values.size() != 1 || values.getFirst().isEmpty()) {
-            throw new ApiException(HttpStatus.UNAUTHORIZED, TenantId.MISSING + "\n");
-        }
+    List<TenantId> resolve(ServiceRequestContext ctx) throws ApiException {
+        Admission admission = Admission.of(ctx);
         try {
-            return several
-                    ? TenantId.parseAll(values.getFirst())
-                    : List.of(TenantId.parse(values.getFirst()));
-        } catch (IllegalArgumentException e) {
-            throw ApiException.badRequest(e.getMessage());
+            return several ? admission.tenants() : List.of(admission.tenant());
+        } catch (RequestException e) {
+            // Tempo ends only this message with a line break.
+            String end = e.code() == Status.Code.UNAUTHENTICATED ? "\n" : "";
+            throw new ApiException(HttpStatus.valueOf(e.httpStatus()), e.getMessage() + end);
         }
     }
 }

@@ -245,7 +245,7 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
             Caller caller =
                     Caller.of(
                             ctx,
-                            tenants.resolve(ctx.request().headers()),
+                            tenants.resolve(ctx),
                             () -> client.isCancelled() || ctx.isCancelled());
             AnswerStream<M> stream =
                     new AnswerStream<>(client, difference, message -> split(message, list));

@@ -2,6 +2,7 @@ package io.tempo.querier.remote;
 
 import com.linecorp.armeria.client.Endpoint;
 
+import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.QuerierConfig;
 import io.tempo.core.server.GrpcChannels;
@@ -95,6 +96,7 @@ public final class FrontendPullers implements AutoCloseable {
      * @throws IOException naming a file of certificates that cannot be used
      */
     public static FrontendPullers open(
+            InternalToken token,
             QuerierConfig config, int scans, Duration drainTime, JobRunner runner)
             throws IOException {
         QuerierConfig.FrontendWorker worker = config.frontendWorker();
@@ -114,7 +116,9 @@ public final class FrontendPullers implements AutoCloseable {
                         worker.grpcClientConfig().backoffConfig());
         GrpcChannels channels =
                 GrpcChannels.of(
-                        "querier.frontend_worker.grpc_client_config", worker.grpcClientConfig());
+                        "querier.frontend_worker.grpc_client_config",
+                        worker.grpcClientConfig(),
+                        token);
         return new FrontendPullers(settings, new DnsResolver(), channels, runner);
     }
 

@@ -19,6 +19,7 @@ import io.tempo.core.jobs.NoMoreJobs;
 import io.tempo.core.jobs.QuerierHello;
 import io.tempo.core.jobs.QuerierMessage;
 import io.tempo.core.search.AnswerTooLargeException;
+import io.tempo.core.server.Access;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.querier.frontend.JobQueue;
 
@@ -61,7 +62,8 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
                         .maxRequestMessageLength(maxMessageBytes)
                         // Answers are decoded where they arrive.
                         .useBlockingTaskExecutor(true)
-                        .build());
+                        .build(),
+                Access.INTERNAL);
     }
 
     @Override

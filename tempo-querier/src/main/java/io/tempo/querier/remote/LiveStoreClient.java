@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.ListenableFuture;
 import com.linecorp.armeria.client.Endpoint;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.GrpcClientConfig;
@@ -106,7 +107,8 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
      *
      * @throws IOException naming a file of certificates that cannot be used
      */
-    public static LiveStoreClient open(Config config, PartitionOwners owners) throws IOException {
+    public static LiveStoreClient open(Config config, PartitionOwners owners, InternalToken token)
+            throws IOException {
         QuerierConfig querier = config.querier();
         GrpcClientConfig client = config.liveStoreClient().grpcClientConfig();
         return new LiveStoreClient(
@@ -117,7 +119,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
                         querier.search().queryTimeout(),
                         querier.traceById().queryTimeout(),
                         client.backoffConfig()),
-                GrpcChannels.of("live_store_client.grpc_client_config", client),
+                GrpcChannels.of("live_store_client.grpc_client_config", client, token),
                 owners::ownership,
                 owners::refreshSoon);
     }

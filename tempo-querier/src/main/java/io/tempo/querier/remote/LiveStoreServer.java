@@ -11,6 +11,7 @@ import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.jobs.RecentJobsGrpc;
 import io.tempo.core.recent.RecentPartitions.NotOwnedException;
+import io.tempo.core.server.Access;
 import io.tempo.querier.PartitionReader;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
@@ -76,6 +77,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
                         .supportedSerializationFormats(GrpcSerializationFormats.PROTO)
                         .maxRequestMessageLength(settings.maxRequestBytes())
                         .build(),
+                Access.INTERNAL,
                 service ->
                         service.decorate(
                                 (next, ctx, request) -> {

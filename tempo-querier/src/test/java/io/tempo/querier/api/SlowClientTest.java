@@ -45,7 +45,6 @@ final class SlowClientTest {
                 new QueryApi(
                         kit.frontend,
                         kit.config,
-                        false,
                         tenant -> new QueryLimits(Duration.ZERO, Duration.ZERO, 0, 0, 100, false),
                         Clock.systemUTC());
         ServerBuilder builder = TestServers.builder().requestTimeout(Duration.ZERO);

@@ -7,6 +7,7 @@ import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
+import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.config.QuerierConfig;
 import io.tempo.core.config.loader.ConfigLoader;
@@ -290,7 +291,7 @@ final class FrontendPullersTest {
                                 "querier: {frontend_worker: {frontend_address: %s}}"
                                         .formatted(address))
                         .querier();
-        FrontendPullers.open(config, 0, LONG, new Querier(first.store));
+        FrontendPullers.open(InternalToken.NONE, config, 0, LONG, new Querier(first.store));
     }
 
     @Test

@@ -1,0 +1,76 @@
+package io.tempo.core.server;
+
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServiceConfig;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import com.linecorp.armeria.server.SimpleDecoratingHttpService;
+
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The permission that a route requires. Every route declares one, or its server does not start:
+ *
+ * <pre>{@code
+ * server.service(path, Access.READ.apply(service));
+ * server.service(grpcService, Access.INTERNAL);
+ * }</pre>
+ *
+ * <p>The server's {@link Gate} checks each request before the service sees it. The service then
+ * takes its tenants from {@link Admission#of}. A {@link CrossOrigin} decorator goes outside, since
+ * a preflight request has no credentials.
+ */
+public enum Access implements Function<HttpService, HttpService> {
+
+    /** No credentials: readiness, the version, the files of the UI. */
+    OPEN,
+
+    /** The process's own metrics: open, unless the configuration protects them. */
+    METRICS,
+
+    /** Sends spans of a tenant. */
+    WRITE,
+
+    /** Reads traces, series or limits of tenants. */
+    READ,
+
+    /** As {@link #READ}, but refused to pages of other sites, as the MCP specification demands. */
+    MCP,
+
+    /** Redacts traces or changes limits of a tenant. */
+    ADMIN,
+
+    /** Shows or controls the whole process: requires the admin role for all tenants. */
+    OPERATOR,
+
+    /** Calls between components and between peers, made through {@link GrpcChannels}. */
+    INTERNAL;
+
+    /** Returns the service, guarded by this requirement. */
+    @Override
+    public HttpService apply(HttpService service) {
+        return new Guarded(service, this);
+    }
+
+    /** The requirement that a route has declared, if any. */
+    public static Optional<Access> of(ServiceConfig route) {
+        return Optional.ofNullable(route.service().as(Guarded.class)).map(found -> found.access);
+    }
+
+    private static final class Guarded extends SimpleDecoratingHttpService {
+
+        private final Access access;
+
+        Guarded(HttpService service, Access access) {
+            super(service);
+            this.access = access;
+        }
+
+        @Override
+        public HttpResponse serve(ServiceRequestContext ctx, HttpRequest request) throws Exception {
+            return Gate.of(ctx).admit(access, (HttpService) unwrap(), ctx, request);
+        }
+    }
+}
