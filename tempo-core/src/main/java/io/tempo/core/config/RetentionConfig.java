@@ -11,18 +11,22 @@ import java.time.Duration;
  * @param compactedBlockRetention how long a merged block's sources are still readable
  * @param retentionConcurrency blocks deleted at a time; 0 for the default
  * @param maxBytes of all blocks of all tenants; 0 for no limit
+ * @param bulkDeleteDelay running time for which the files stay if a changed policy or clock expires
+ *     many blocks at once; zero for no delay
  */
 public record RetentionConfig(
         Duration blockRetention,
         Duration compactedBlockRetention,
         int retentionConcurrency,
-        long maxBytes) {
+        long maxBytes,
+        Duration bulkDeleteDelay) {
 
     static RetentionConfig of(Section s) {
         return new RetentionConfig(
                 s.duration("block_retention"),
                 s.duration("compacted_block_retention"),
                 s.integer("retention_concurrency"),
-                s.number("max_bytes"));
+                s.number("max_bytes"),
+                s.duration("bulk_delete_delay"));
     }
 }

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 
 class OverridesTest {
 
@@ -94,6 +95,35 @@ class OverridesTest {
             assertThat(overrides.runtimeYaml())
                     .contains("    a:\n        ingestion:\n")
                     .contains("rate_limit_bytes: 20000000");
+        }
+    }
+
+    @Test
+    void aTenantsEntryInheritsRetention() throws IOException {
+        try (Overrides overrides =
+                start(
+                        """
+                        overrides:
+                          a: {ingestion: {rate_limit_bytes: 1}}
+                          b: {compaction: {block_retention: 3d, trace_retention: []}}
+                        """,
+                        "  defaults:",
+                        "    compaction:",
+                        "      block_retention: 90d",
+                        "      compaction_window: 2h",
+                        "      compaction_disabled: true",
+                        "      max_bytes: 5GiB",
+                        "      trace_retention: [{query: '{ status = error }', retention: 1y}]")) {
+            assertThat(overrides.forTenant(A).compaction())
+                    .isEqualTo(overrides.defaults().compaction());
+            assertThat(overrides.forTenant(B).compaction())
+                    .isEqualTo(
+                            new Limits.Compaction(
+                                    Duration.ofDays(3),
+                                    Duration.ofHours(2),
+                                    true,
+                                    5L << 30,
+                                    List.of()));
         }
     }
 

@@ -144,6 +144,7 @@ public final class ConfigLoader {
         Decoder decoder = new Decoder();
         decoder.decode(scoped(root), values, "");
         problems.addAll(decoder.problems());
+        warnings.addAll(decoder.warnings());
         positions.putAll(decoder.positions());
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
@@ -215,6 +216,7 @@ public final class ConfigLoader {
             for (ConfigProblem problem : decoder.problems()) {
                 throw ConfigException.commandLine(setting.flag(), problem.message());
             }
+            warnings.addAll(decoder.warnings());
             positions.putAll(decoder.positions());
         }
     }

@@ -12,6 +12,7 @@ import io.tempo.core.config.schema.ExpandedValues;
 import io.tempo.core.config.schema.Position;
 import io.tempo.core.config.schema.Rendering;
 import io.tempo.core.config.schema.Schema;
+import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
 import io.tempo.core.config.schema.YamlDocument;
 import io.tempo.core.config.schema.YamlNode;
@@ -146,6 +147,7 @@ public record TenantLimits(
             if (!wrong.isEmpty()) {
                 return;
             }
+            warnings.addAll(decoder.warnings());
             if ((Long) limits.at("ingestion.rate_limit_bytes") == 0) {
                 warnings.add(
                         new ConfigProblem(
@@ -190,6 +192,24 @@ public record TenantLimits(
                     generator.nativeHistogramMinResetDuration());
             limits.setAt(
                     "metrics_generator.span_name_sanitization", generator.spanNameSanitization());
+            inherit(limits.section("compaction"), defaults.compaction());
+        }
+
+        /** An entry that only sets a rate limit must not change how long data is kept. */
+        private static void inherit(Section compaction, Limits.Compaction defaults) {
+            compaction.set("block_retention", defaults.blockRetention());
+            compaction.set("compaction_window", defaults.compactionWindow());
+            compaction.set("compaction_disabled", defaults.compactionDisabled());
+            compaction.set("max_bytes", defaults.maxBytes());
+            var schema = (SchemaNode.Block) compaction.schema().children().get("trace_retention");
+            List<Section> rules = new ArrayList<>();
+            for (Limits.TraceRetention rule : defaults.traceRetention()) {
+                Section section = Section.zero(schema);
+                section.set("query", rule.query());
+                section.set("retention", rule.retention());
+                rules.add(section);
+            }
+            compaction.set("trace_retention", List.copyOf(rules));
         }
 
         private static String text(RateStrategy strategy) {

@@ -1,5 +1,6 @@
 package io.tempo.core.config.schema;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,12 +35,24 @@ public final class Decoder {
                     Map.entry("distributor.receivers.opencensus", "Tempo 3 has no such receiver"),
                     Map.entry("storage.trace.s3.force_path_style", "write forcepathstyle"));
 
+    /** Smaller numbers without a unit were not meant as bytes or nanoseconds. */
+    private static final long LEAST_BARE_BYTES = 1 << 20;
+
+    private static final Duration LEAST_BARE_RETENTION = Duration.ofMinutes(1);
+    private static final Duration LEAST_BARE_DURATION = Duration.ofMillis(1);
+
     private final List<ConfigProblem> problems = new ArrayList<>();
+    private final List<ConfigProblem> warnings = new ArrayList<>();
     private final Map<String, Position> positions = new HashMap<>();
 
     /** What is wrong, in the order of the document. */
     public List<ConfigProblem> problems() {
         return problems;
+    }
+
+    /** Values that are valid but probably mistakes, in the order of the document. */
+    public List<ConfigProblem> warnings() {
+        return warnings;
     }
 
     /** Where each written key is, by its path. */
@@ -81,7 +94,30 @@ public final class Decoder {
             problems.add(new ConfigProblem(entry.value().position(), path, violation));
             return;
         }
+        if (entry.value() instanceof YamlNode.Scalar number && number.text().matches("[0-9_]+")) {
+            checkMissingUnit(leaf, number, value, path);
+        }
         into.write(leaf.name(), value);
+    }
+
+    /** A forgotten unit is an error where it would delete data, and a warning elsewhere. */
+    private void checkMissingUnit(
+            SchemaNode.Leaf leaf, YamlNode.Scalar number, Object value, String path) {
+        String advice = "%1$s has no unit and means %1$s %2$s; add a unit, such as %1$s%3$s";
+        if (leaf.type() == ValueType.SIZE
+                && value instanceof Long bytes
+                && bytes > 0
+                && bytes < LEAST_BARE_BYTES) {
+            String message = advice.formatted(number.text(), "bytes", "GiB");
+            problems.add(new ConfigProblem(number.position(), path, message));
+        } else if (value instanceof Duration time && time.isPositive()) {
+            boolean deletes = leaf.name().endsWith("block_retention");
+            if (time.compareTo(deletes ? LEAST_BARE_RETENTION : LEAST_BARE_DURATION) < 0) {
+                String message = advice.formatted(number.text(), "nanoseconds", deletes ? "h" : "s");
+                (deletes ? problems : warnings)
+                        .add(new ConfigProblem(number.position(), path, message));
+            }
+        }
     }
 
     private void block(YamlNode.Entry entry, SchemaNode.Block block, Section into, String path) {

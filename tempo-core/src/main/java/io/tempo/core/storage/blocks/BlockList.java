@@ -61,7 +61,14 @@ public final class BlockList {
             List<BlockMeta> added,
             Set<UUID> removed,
             List<CompactedBlock> compacted,
-            Set<UUID> compactedRemoved) {}
+            Set<UUID> compactedRemoved) {
+
+        Change notAfter(Instant limit) {
+            return time.isAfter(limit)
+                    ? new Change(limit, added, removed, compacted, compactedRemoved)
+                    : this;
+        }
+    }
 
     public BlockList(Clock clock) {
         this.clock = clock;
@@ -151,7 +158,9 @@ public final class BlockList {
                 tenant,
                 (t, state) -> {
                     State before = state == null ? State.NONE : state;
-                    List<Change> changes = new ArrayList<>(before.changes);
+                    List<Change> changes = new ArrayList<>();
+                    // After the clock was set back, a poll would reapply old changes but not this.
+                    before.changes.forEach(earlier -> changes.add(earlier.notAfter(change.time)));
                     changes.add(change);
                     return new State(
                             apply(before.blocks, List.of(change)),

@@ -24,6 +24,22 @@ class ChecksTest {
         return Documents.load(yaml).warnings().stream().map(ConfigProblem::toString).toList();
     }
 
+    @Test
+    void aTinyDurationWithoutAUnitWarnsAndPlausibleNumbersDoNot() {
+        assertThat(warnings("metrics_generator: {processor: {service_graphs: {wait: 10}}}"))
+                .anyMatch(w -> w.contains("wait: 10 has no unit and means 10 nanoseconds"));
+        assertThat(
+                        warnings(
+                                """
+                                backend_worker:
+                                  compaction:
+                                    block_retention: 3600000000000
+                                    compacted_block_retention: 0
+                                    max_bytes: 50000000000
+                                """))
+                .noneMatch(w -> w.contains("unit"));
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -51,6 +67,11 @@ class ChecksTest {
                         + " backend_scheduler.provider.redaction.rescan_delay: expected less",
                 "backend_scheduler: {provider: {compaction: {min_input_blocks: 5}}} |"
                         + " min_input_blocks: expected at most max_input_blocks, 4",
+                "backend_worker: {compaction: {max_bytes: 50}} | add a unit, such as 50GiB",
+                "overrides: {defaults: {compaction: {max_bytes: 500}}} | means 500 bytes",
+                "backend_worker: {compaction: {block_retention: 30}} | means 30 nanoseconds",
+                "backend_worker: {compaction: {block_retention: 2592000000}} | has no unit",
+                "backend_worker: {compaction: {compacted_block_retention: 1}} | has no unit",
                 "backend_worker: {compaction: {max_bytes: 5 apples}} | expected a size such as 50GiB",
                 "overrides: {defaults: {compaction: {trace_retention: [{query: '{', retention: 1d}]}}}"
                         + " | overrides.defaults.compaction.trace_retention[0].query: parse error",

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.LiveStoreConfig;
 import io.tempo.core.config.ServerConfig;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.config.schema.YamlDocument;
@@ -199,11 +198,11 @@ class StrictnessTest {
                               compaction: &compaction
                                 block_retention: 2h
                                 max_block_bytes: 5
-                                max_bytes: 7
+                                max_bytes: 7B
                         backend_worker:
                           compaction:
                             <<: *compaction
-                            max_bytes: 6
+                            max_bytes: 6B
                         """);
         assertThat(config.backendWorker().compaction().blockRetention()).hasHours(2);
         assertThat(config.backendWorker().compaction().maxBytes()).isEqualTo(6);

@@ -62,6 +62,16 @@ class BlockListTest {
     }
 
     @Test
+    void changesKeepTheirOrderWhenTheClockIsSetBack() {
+        list.update(TENANT, List.of(), Set.of(a.blockId()), List.of(), Set.of());
+        clock.advance(Duration.ofDays(-700));
+        list.add(TENANT, a);
+        clock.advance(Duration.ofSeconds(1));
+        list.polled(TENANT, live(a), List.of(), clock.instant());
+        assertThat(list.blocks(TENANT).live()).containsExactly(a);
+    }
+
+    @Test
     void whatAPollHasSeenIsBelieved() {
         list.add(TENANT, a);
         clock.advance(Duration.ofSeconds(1));
