@@ -51,6 +51,10 @@
     <version.re2j>1.8</version.re2j>
     <version.caffeine>3.3.1</version.caffeine>
     <version.slf4j>2.0.20</version.slf4j>
+    <version.thrift>0.25.0</version.thrift>
+    <version.brave>6.3.1</version.brave>
+    <version.zipkin-reporter>3.5.3</version.zipkin-reporter>
+    <version.jaeger-client>1.8.1</version.jaeger-client>
     <version.jmh>1.37</version.jmh>
     <version.selenium>4.54.0</version.selenium>
     <version.junit>5.14.4</version.junit>
@@ -155,6 +159,11 @@
         <exclusions>
           <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
         </exclusions>
+      </dependency>
+      <!-- Only its protocols are used, not its HTTP and servlet transports. -->
+      <dependency>
+        <groupId>org.apache.thrift</groupId><artifactId>libthrift</artifactId><version>${version.thrift}</version>
+        <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
       </dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${version.slf4j}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-jdk14</artifactId><version>${version.slf4j}</version></dependency>

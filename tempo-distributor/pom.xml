@@ -14,9 +14,19 @@
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId></dependency>
+    <dependency><groupId>org.apache.thrift</groupId><artifactId>libthrift</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-sdk</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-otlp</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.zipkin.brave</groupId><artifactId>brave</artifactId><version>${version.brave}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.zipkin.reporter2</groupId><artifactId>zipkin-reporter-brave</artifactId><version>${version.zipkin-reporter}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.zipkin.reporter2</groupId><artifactId>zipkin-sender-urlconnection</artifactId><version>${version.zipkin-reporter}</version><scope>test</scope></dependency>
+    <dependency>
+      <groupId>io.jaegertracing</groupId><artifactId>jaeger-thrift</artifactId><version>${version.jaeger-client}</version><scope>test</scope>
+      <!-- The OpenTelemetry exporter brings a newer one. -->
+      <exclusions><exclusion><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency><groupId>io.jaegertracing</groupId><artifactId>jaeger-core</artifactId><version>${version.jaeger-client}</version><scope>test</scope></dependency>
   </dependencies>
 
 </project>
