@@ -3,6 +3,7 @@ package io.tempo.backend.scheduler;
 import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.JobKind;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.model.TenantId;
 
 import java.time.Duration;
@@ -50,7 +51,7 @@ final class MergeQueue {
     record Merge(TenantId tenant, List<BlockMeta> inputs, ExpiredTraces expired, Instant asOf) {
 
         JobKind kind() {
-            return inputs.size() == 1 ? JobKind.RETENTION : JobKind.COMPACTION;
+            return inputs.size() == 1 && expired != null ? JobKind.RETENTION : JobKind.COMPACTION;
         }
     }
 
@@ -175,6 +176,11 @@ final class MergeQueue {
             Lifetime lifetime = policy.retention().of(block, retentionSince);
             if (!merged.contains(block) && partlyExpired.test(block, lifetime, asOf)) {
                 merges.add(new Merge(tenant, List.of(block), lifetime.expired(asOf), asOf));
+            } else if (!merged.contains(block)
+                    && DedicatedColumns.hasRepeatedName(block.dedicatedColumns())) {
+                // Tempo misreads such a block; the rewritten one has one column for each name.
+                Instant unchanged = RewrittenBlocks.withoutExpired(block);
+                merges.add(new Merge(tenant, List.of(block), null, unchanged));
             }
         }
         return new Offer(tenant, merges, live.size());

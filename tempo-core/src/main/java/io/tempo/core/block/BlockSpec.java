@@ -11,7 +11,8 @@ import java.util.UUID;
 /**
  * What a block to be written is to be like.
  *
- * @param dedicatedColumns as configured; what the version cannot store is left out
+ * @param dedicatedColumns as configured; those that the version cannot store are left out, and so
+ *     is the second column of a name in a scope
  * @param bloomFalsePositive share of wrong answers of the bloom filter, between 0 and 1
  * @param bloomShardBytes size of a shard of the bloom filter
  * @param rowGroupBytes a row group ends with the trace that takes its estimated size above this
@@ -55,7 +56,9 @@ public record BlockSpec(
                             + " bytes: "
                             + rowGroupBytes);
         }
-        dedicatedColumns = DedicatedColumns.forVersion(version, dedicatedColumns);
+        dedicatedColumns =
+                DedicatedColumns.withoutRepeatedNames(
+                        DedicatedColumns.forVersion(version, dedicatedColumns));
     }
 
     /** A block whose end has no bound of its own. */
@@ -184,22 +187,5 @@ public record BlockSpec(
                 latest,
                 earliestEnd,
                 merged);
-    }
-
-    /** The same under another id. */
-    public BlockSpec withBlockId(UUID id) {
-        return new BlockSpec(
-                id,
-                tenantId,
-                version,
-                dedicatedColumns,
-                bloomFalsePositive,
-                bloomShardBytes,
-                rowGroupBytes,
-                compactionLevel,
-                earliest,
-                latest,
-                earliestEnd,
-                lineage);
     }
 }

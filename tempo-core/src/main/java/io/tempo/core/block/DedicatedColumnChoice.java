@@ -117,9 +117,14 @@ public final class DedicatedColumnChoice {
     }
 
     /** How many values of a type there are of each attribute that can have a column. */
-    private static Map<DedicatedColumn, Integer> counts(
+    private Map<DedicatedColumn, Integer> counts(
             Owners owners, DedicatedColumn.Type type, SpanColumns spans) {
+        DedicatedColumn.Type otherType =
+                type == DedicatedColumn.Type.STRING
+                        ? DedicatedColumn.Type.INT
+                        : DedicatedColumn.Type.STRING;
         int[] byKey = countByKey(owners, type.valueType());
+        int[] ofOtherType = countByKey(owners, otherType.valueType());
         Map<DedicatedColumn, Integer> counts = new HashMap<>();
         for (int key = 0; key < byKey.length; key++) {
             if (byKey[key] > 0 && spans.strings.length(key) > 0) {
@@ -127,12 +132,25 @@ public final class DedicatedColumnChoice {
                 boolean isService =
                         owners.scope == AttributeScope.RESOURCE
                                 && name.equals(TraceTable.SERVICE_NAME); // has one anyway
-                if (!isService) {
-                    counts.put(new DedicatedColumn(owners.scope, name, type), byKey[key]);
+                DedicatedColumn column = new DedicatedColumn(owners.scope, name, type);
+                DedicatedColumn other = new DedicatedColumn(owners.scope, name, otherType);
+                if (!isService
+                        && (ofOtherType[key] == 0
+                                || weight(column, byKey[key]) > weight(other, ofOtherType[key]))) {
+                    counts.put(column, byKey[key]);
                 }
             }
         }
         return counts;
+    }
+
+    /**
+     * Decides between the two types of one name, because Tempo allows a name one column per scope.
+     * The current column counts more, and integers win a tie.
+     */
+    private long weight(DedicatedColumn column, int count) {
+        long weighted = chosen.contains(column) ? (long) MORE_FREQUENT * count : count;
+        return 2 * weighted + (column.type() == DedicatedColumn.Type.INT ? 1 : 0);
     }
 
     /** By string id of the key; short, since keys are among the first texts. */

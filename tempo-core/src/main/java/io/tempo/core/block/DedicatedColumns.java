@@ -67,6 +67,22 @@ public final class DedicatedColumns {
     }
 
     /**
+     * The first column of each name in a scope. Tempo identifies columns by scope and name: after a
+     * repeated name it would read the values of each column under the name of another.
+     */
+    public static List<DedicatedColumn> withoutRepeatedNames(List<DedicatedColumn> columns) {
+        Set<String> seen = new HashSet<>();
+        return columns.stream()
+                .filter(c -> seen.add(scopeName(c.scope()) + '.' + c.name()))
+                .toList();
+    }
+
+    /** Whether a name has two columns in one scope, as earlier releases could write it. */
+    public static boolean hasRepeatedName(List<DedicatedColumn> columns) {
+        return withoutRepeatedNames(columns).size() < columns.size();
+    }
+
+    /**
      * The spare column of each column of the list, counted from 0 within its scope and type; -1 for
      * columns that the version has no room for.
      */

@@ -3,9 +3,6 @@ package io.tempo.core.block;
 import io.tempo.core.model.BigEndian;
 import io.tempo.core.model.TraceId;
 
-import java.io.IOException;
-import java.io.OutputStream;
-
 /**
  * Builds a block's bloom filter: the trace ids of a block, spread over shards of one size. Cost per
  * id: two hashes and {@code k} bits. Not thread-safe.
@@ -106,11 +103,6 @@ public final class ShardedBloomBuilder {
             }
         }
         return out;
-    }
-
-    /** Writes the object of a shard. */
-    public void writeShard(int shard, OutputStream out) throws IOException {
-        out.write(shard(shard));
     }
 
     private int wordCount() {

@@ -67,6 +67,21 @@ final class DedicatedColumnChoiceTest {
     }
 
     @Test
+    void aNameWithTwoTypesGetsOneColumn() {
+        DedicatedColumn text = span("code", DedicatedColumn.Type.STRING);
+        DedicatedColumn number = span("code", DedicatedColumn.Type.INT);
+
+        assertThat(withIntegers(50)).contains(number).doesNotContain(text);
+        assertThat(withIntegers(40)).as("stays").contains(number).doesNotContain(text);
+        assertThat(withIntegers(20)).contains(text).doesNotContain(number);
+        assertThat(withIntegers(60)).as("stays").contains(text).doesNotContain(number);
+    }
+
+    private List<DedicatedColumn> withIntegers(int percent) {
+        return choose((spans, i) -> spans.attribute("code", i % 100 < percent ? 200L : "200"));
+    }
+
+    @Test
     void ofFewSpansNothingIsConcluded() {
         SpanColumns few = spans(SPANS - 1, (spans, i) -> spans.attribute("user", "u"));
         assertThat(choice.of(BlockVersion.VPARQUET5, few)).isEqualTo(DedicatedColumns.DEFAULTS);
