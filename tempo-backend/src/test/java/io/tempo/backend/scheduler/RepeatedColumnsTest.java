@@ -9,7 +9,6 @@ import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.DedicatedColumn;
-import io.tempo.core.block.DedicatedColumn.Type;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
@@ -29,7 +28,7 @@ import java.util.UUID;
 class RepeatedColumnsTest {
 
     private static final DedicatedColumn TEXT =
-            new DedicatedColumn(AttributeScope.SPAN, "code", Type.STRING);
+            new DedicatedColumn(AttributeScope.SPAN, "code", DedicatedColumn.Type.STRING);
 
     private final Simulation world = new Simulation();
     private final Simulation.Server process = world.new Server("a");
@@ -69,7 +68,8 @@ class RepeatedColumnsTest {
         spans.begin(2, 2, 0).time(nanos, 1).attribute("renamed", 200L).end();
         SpanColumns columns = spans.columns();
         UUID id = new UUID(0, 1);
-        DedicatedColumn number = new DedicatedColumn(AttributeScope.SPAN, "renamed", Type.INT);
+        DedicatedColumn number =
+                new DedicatedColumn(AttributeScope.SPAN, "renamed", DedicatedColumn.Type.INT);
         BlockSpec spec =
                 BlockSpec.of(id, Simulation.TENANT.value(), BlockVersion.VPARQUET5)
                         .withDedicatedColumns(List.of(TEXT, number));

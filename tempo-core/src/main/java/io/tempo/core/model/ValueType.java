@@ -13,8 +13,8 @@ package io.tempo.core.model;
  *       scalar would be
  *   <li>{@link #EMPTY_ARRAY}: nothing
  *   <li>{@link #OTHER} (bytes, key-value lists, arrays of mixed types, a value that was never set):
- *       the id of the encoded OTLP {@code AnyValue} in the column's strings. Kept, but no query
- *       sees inside.
+ *       the id of the encoded OTLP {@code AnyValue} in the column's strings. Queries can test
+ *       whether it exists, and match its JSON text with a regular expression.
  * </ul>
  */
 public final class ValueType {

@@ -117,6 +117,13 @@ public final class AttributeValue {
         };
     }
 
+    /** The {@link #text} of a well-formed, encoded AnyValue. */
+    public static String text(byte[] encoded, int offset, int length) {
+        AttributeValue value = new AttributeValue();
+        value.read(encoded, offset, offset + length);
+        return value.text();
+    }
+
     private static String decimal(double value) {
         if (Double.isNaN(value) || Double.isInfinite(value)) {
             return Double.isNaN(value) ? "NaN" : value > 0 ? "+Inf" : "-Inf";

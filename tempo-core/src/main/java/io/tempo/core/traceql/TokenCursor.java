@@ -37,11 +37,6 @@ final class TokenCursor {
         return tokens.apply(index);
     }
 
-    /** The token after {@link #peek}, or the last one. */
-    Token peekSecond() {
-        return tokens.apply(index + 1);
-    }
-
     /** Takes the next token; stays on the last one. */
     Token next() {
         return tokens.apply(index++);

@@ -194,10 +194,7 @@ public final class NaiveEvaluator {
                         ? null
                         : u.operator() == UnaryOperator.NOT ? (Object) !(Boolean) v : negate(v);
             }
-            case Exists x -> {
-                Object v = evaluate(x.operand(), span);
-                yield v != null && v != EMPTY;
-            }
+            case Exists x -> evaluate(x.operand(), span) != null;
             case NotExists x -> evaluate(x.operand(), span) == null;
             case BinaryOperation b ->
                     binary(b, evaluate(b.left(), span), evaluate(b.right(), span));

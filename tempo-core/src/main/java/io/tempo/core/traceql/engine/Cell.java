@@ -22,7 +22,7 @@ final class Cell {
      */
     long bits;
 
-    /** STRING: where its text lies. */
+    /** STRING: where its text lies. OPAQUE: the encoded AnyValue, no bytes for an empty array. */
     byte[] text;
 
     int offset;
@@ -80,9 +80,21 @@ final class Cell {
         bits = value;
         if (type == Type.STRING) {
             setText(column.strings(), (int) value);
+        } else if (type == Type.OPAQUE) {
+            setEncoded(columnType == ValueType.OTHER ? column.strings() : null, (int) value);
         } else if (Type.isArray(type)) {
             elements = column.elements();
             strings = column.strings();
+        }
+    }
+
+    /** An encoded AnyValue, or an empty array if there is no source. */
+    private void setEncoded(ByteStrings source, int id) {
+        if (source == null) {
+            length = 0;
+        } else {
+            setText(source, id);
+            type = length == 0 ? Type.NIL : Type.OPAQUE;
         }
     }
 

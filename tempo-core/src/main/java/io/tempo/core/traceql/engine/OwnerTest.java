@@ -159,37 +159,40 @@ abstract class OwnerTest {
         }
     }
 
-    /** Owners that have the key at all, or that lack it. */
+    /** Owners that have a value for the key, or that have none. */
     static final class Presence extends OwnerTest {
-        private final byte[] types;
+        private final AttributeColumn column;
         private final boolean present;
 
         Presence(AttributeColumn column, boolean present) {
-            this.types = column.types();
+            this.column = column;
             this.present = present;
         }
 
         @Override
         boolean test(int owner) {
-            byte type = types[owner];
-            return present
-                    ? type != ValueType.NIL
-                            && type != ValueType.EMPTY_ARRAY
-                            && type != ValueType.OTHER
-                    : type == ValueType.NIL;
+            return hasValue(owner) == present;
+        }
+
+        /** A value that was never set is nil, as it is in blocks that do not keep such values. */
+        private boolean hasValue(int owner) {
+            byte type = column.types()[owner];
+            return type == ValueType.OTHER
+                    ? column.strings().length((int) column.values()[owner]) > 0
+                    : type != ValueType.NIL;
         }
 
         @Override
         void retain(Bits owners) {
-            if (!present) {
-                ColumnMasks.retainAbsent(owners, types);
-                return;
-            }
-            ColumnMasks.retainPresent(owners, types);
-            for (int o = owners.next(0); o < owners.size(); o = owners.next(o + 1)) {
-                if (!test(o)) {
-                    owners.clear(o);
+            Bits having = present ? owners : owners.copy();
+            ColumnMasks.retainPresent(having, column.types());
+            for (int o = having.next(0); o < having.size(); o = having.next(o + 1)) {
+                if (!hasValue(o)) {
+                    having.clear(o);
                 }
+            }
+            if (!present) {
+                owners.andNot(having);
             }
         }
     }

@@ -11,21 +11,23 @@ final class TextMemo {
     private final ByteStrings strings;
     private final TextTest test;
 
-    /** By id: 0 where the string has not been tested yet. */
-    private final byte[] known;
+    /** By id: 0 where the string has not been tested yet. Empty until the first test. */
+    private byte[] known = {};
 
     TextMemo(ByteStrings strings, TextTest test) {
         this.strings = strings;
         this.test = test;
-        this.known = new byte[strings.size()];
     }
 
     boolean test(int id) {
-        byte answer = known[id];
+        byte answer = id < known.length ? known[id] : 0;
         return answer == 0 ? first(id) : answer == YES;
     }
 
     private boolean first(int id) {
+        if (known.length == 0) {
+            known = new byte[strings.size()];
+        }
         boolean holds = test.test(strings.bytes(), strings.offset(id), strings.length(id));
         known[id] = holds ? YES : NO;
         return holds;

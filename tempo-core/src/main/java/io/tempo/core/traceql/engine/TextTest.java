@@ -1,7 +1,9 @@
 package io.tempo.core.traceql.engine;
 
+import io.tempo.core.otlp.AttributeValue;
 import io.tempo.core.traceql.Operator;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /** A test of one text, given as UTF-8 bytes. Thread-safe. */
@@ -30,6 +32,14 @@ interface TextTest {
                         operator,
                         Arrays.compareUnsigned(
                                 bytes, offset, offset + length, value, 0, value.length));
+    }
+
+    /** This test on the JSON text of an encoded AnyValue. A value that was never set fails. */
+    default TextTest onJson() {
+        return (bytes, offset, length) -> {
+            byte[] json = AttributeValue.text(bytes, offset, length).getBytes(StandardCharsets.UTF_8);
+            return length > 0 && test(json, 0, json.length);
+        };
     }
 
     default TextTest negate() {

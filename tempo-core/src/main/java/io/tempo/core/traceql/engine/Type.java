@@ -22,7 +22,7 @@ final class Type {
     static final byte STATUS = 10;
     static final byte KIND = 11;
 
-    /** Present, but nothing that a query sees: an empty array, a map, bytes. */
+    /** A map, a mixed or empty array, bytes: it exists, but cannot be compared or grouped. */
     static final byte OPAQUE = 12;
 
     private static final byte[] OF_COLUMN = new byte[11];

@@ -152,10 +152,7 @@ abstract class ValueNode {
         @Override
         void evaluate(Cursor at, Cell out) {
             operand.evaluate(at, out);
-            out.setBool(
-                    exists
-                            ? out.type != Type.NIL && out.type != Type.OPAQUE
-                            : out.type == Type.NIL);
+            out.setBool((out.type != Type.NIL) == exists);
         }
     }
 
@@ -204,6 +201,7 @@ abstract class ValueNode {
     private static final class Regex extends ValueNode {
         private final ValueNode operand;
         private final TextTest test;
+        private final TextTest json;
         private final boolean wanted;
         private final Cell value = new Cell();
         private final Cell element = new Cell();
@@ -211,6 +209,7 @@ abstract class ValueNode {
         Regex(ValueNode operand, TextTest test, Operator operator) {
             this.operand = operand;
             this.test = test;
+            this.json = test.onJson();
             this.wanted = operator == Operator.REGEX;
         }
 
@@ -219,6 +218,10 @@ abstract class ValueNode {
             operand.evaluate(at, value);
             if (value.type == Type.STRING) {
                 out.setBool(test.test(value.text, value.offset, value.length) == wanted);
+                return;
+            }
+            if (value.type == Type.OPAQUE && value.length > 0) {
+                out.setBool(json.test(value.text, value.offset, value.length) == wanted);
                 return;
             }
             boolean array = value.type == Type.STRING_ARRAY;

@@ -7,7 +7,7 @@ import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Static;
 
 /**
- * {@code attribute operator literal} on the values of one column (specification 4.2, 4.3 and 4.5):
+ * {@code attribute operator literal} on the values of one column:
  * values whose type cannot meet the literal's fail, an array passes if any element does, with
  * {@code !=} and {@code !~} if every element does. For one thread.
  */
@@ -19,6 +19,9 @@ final class ValueTest {
     /** Tests by scalar type; null where no value of the type passes. */
     private final TextMemo text;
 
+    /** Tests maps and other encoded values; null unless the operator is a regular expression. */
+    private final TextMemo json;
+
     private final NumberTest ints;
     private final NumberTest floats;
     private final NumberTest bools;
@@ -27,12 +30,14 @@ final class ValueTest {
             long[] elements,
             boolean everyElement,
             TextMemo text,
+            TextMemo json,
             NumberTest ints,
             NumberTest floats,
             NumberTest bools) {
         this.elements = elements;
         this.everyElement = everyElement;
         this.text = text;
+        this.json = json;
         this.ints = ints;
         this.floats = floats;
         this.bools = bools;
@@ -58,6 +63,7 @@ final class ValueTest {
                             column.elements(),
                             every,
                             text == null ? null : new TextMemo(strings, text),
+                            operator.isRegex() ? new TextMemo(strings, text.onJson()) : null,
                             null,
                             null,
                             null);
@@ -68,6 +74,7 @@ final class ValueTest {
                     new ValueTest(
                             column.elements(),
                             every,
+                            null,
                             null,
                             null,
                             null,
@@ -89,19 +96,21 @@ final class ValueTest {
                 column.elements(),
                 every,
                 null,
+                null,
                 NumberTest.of(Type.INT, operator, literal),
                 NumberTest.of(Type.FLOAT, operator, literal),
                 null);
     }
 
     private static ValueTest never(AttributeColumn column) {
-        return new ValueTest(column.elements(), false, null, null, null, null);
+        return new ValueTest(column.elements(), false, null, null, null, null, null);
     }
 
     /** Whether a value of the column passes. */
     boolean test(byte type, long value) {
         return switch (type) {
             case ValueType.STRING -> text != null && text.test((int) value);
+            case ValueType.OTHER -> json != null && json.test((int) value);
             case ValueType.INT -> ints != null && ints.test(value);
             case ValueType.DOUBLE -> floats != null && floats.test(Double.longBitsToDouble(value));
             case ValueType.BOOL -> bools != null && bools.test(value);
