@@ -27,7 +27,7 @@ final class GoldenAnswers {
         }
         JsonNode body = Golden.parse(response.body());
         if (query.kind().equals("range") || query.kind().equals("instant")) {
-            assertThat(Golden.metricsDifferences(query.answer(), Golden.normalMetrics(body)))
+            assertThat(Golden.metricsDifferences(query, Golden.normalMetrics(body)))
                     .isEmpty();
             return;
         }

@@ -25,6 +25,7 @@ import io.tempo.querier.job.SeriesTask;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** {@code /api/metrics/query_range} and {@code /api/metrics/query}, and their streams. */
@@ -165,9 +166,8 @@ final class MetricsApi {
         for (Series series : answer.series()) {
             response.addSeries(series.toInstantSeries());
         }
-        if (answer.truncated()) {
-            response.setStatus(PartialStatus.PARTIAL).setMessage(truncated(answer));
-        }
+        warning(answer)
+                .ifPresent(text -> response.setStatus(PartialStatus.PARTIAL).setMessage(text));
         return new Reply<>(response.build(), answer.work().unreadable());
     }
 
@@ -237,10 +237,17 @@ final class MetricsApi {
                 }
             }
         }
-        if (answer.truncated()) {
-            response.setStatus(PartialStatus.PARTIAL).setMessage(truncated(answer));
-        }
+        warning(answer)
+                .ifPresent(text -> response.setStatus(PartialStatus.PARTIAL).setMessage(text));
         return response.build();
+    }
+
+    private static Optional<String> warning(MetricsAnswer answer) {
+        List<String> all = new ArrayList<>(answer.warnings());
+        if (answer.truncated()) {
+            all.addFirst(truncated(answer));
+        }
+        return all.isEmpty() ? Optional.empty() : Optional.of(String.join(". ", all));
     }
 
     /** Clients look for how this begins. */

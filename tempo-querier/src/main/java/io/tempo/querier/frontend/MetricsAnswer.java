@@ -10,7 +10,13 @@ import java.util.List;
  *
  * @param fromInterval values of earlier intervals are not complete yet, and not to be shown
  * @param truncated whether series were left out because there are too many
+ * @param warnings sentences about what is less exact or complete than usual
  * @param work what was done for it
  */
 public record MetricsAnswer(
-        TimeAxis axis, List<Series> series, int fromInterval, boolean truncated, QueryWork work) {}
+        TimeAxis axis,
+        List<Series> series,
+        int fromInterval,
+        boolean truncated,
+        List<String> warnings,
+        QueryWork work) {}

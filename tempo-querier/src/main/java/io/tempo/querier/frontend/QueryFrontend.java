@@ -38,9 +38,6 @@ import java.util.function.Supplier;
  */
 public final class QueryFrontend {
 
-    /** What a number takes as a sample of a message, and then in JSON. */
-    private static final long BYTES_PER_SAMPLE = 64;
-
     /** Jobs on stored data that a search for the newest traces begins with. */
     private static final int NEWEST_JOBS = 2;
 
@@ -209,9 +206,14 @@ public final class QueryFrontend {
         boolean truncated = maxSeries > 0 && series.size() >= maxSeries;
         List<Series> shown = truncated ? series.subList(0, maxSeries) : series;
         long samples = shown.stream().mapToLong(Series::sampleCount).sum();
-        session.hold(all.memoryBytes() + samples * BYTES_PER_SAMPLE);
+        session.hold(all.memoryBytes() + samples * Series.SAMPLE_BYTES);
         return new MetricsAnswer(
-                task.plan().request().axis(), shown, fromInterval, truncated, session.work());
+                task.plan().request().axis(),
+                shown,
+                fromInterval,
+                truncated,
+                all.warnings(),
+                session.work());
     }
 
     /** The first interval all of which is after a time. */

@@ -21,6 +21,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
+import io.tempo.core.traceql.metrics.SeriesEncoding;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.Scope;
@@ -135,6 +136,7 @@ final class JobCodec {
                 .setInstant(request.instant())
                 .setMaxExemplars(request.maxExemplars())
                 .setMaxBytes(request.maxBytes())
+                .setEncoding(request.encoding().number())
                 .build();
     }
 
@@ -249,7 +251,8 @@ final class JobCodec {
                                 message.getStepNanos()),
                         message.getInstant(),
                         message.getMaxExemplars(),
-                        message.getMaxBytes()));
+                        message.getMaxBytes(),
+                        SeriesEncoding.upTo(message.getEncoding())));
     }
 
     private static TagNamesTask names(TagNamesMessage message) {

@@ -27,6 +27,11 @@ public abstract class SpanNumbers {
      */
     public abstract void load(int[] spans, int count, double[] values);
 
+    /** As {@link #load}, with all durations in nanoseconds. */
+    public void loadUnscaled(int[] spans, int count, double[] values) {
+        load(spans, count, values);
+    }
+
     /**
      * Reads the buckets of a histogram that ints and durations in nanoseconds belong to: bucket
      * {@code e} holds what is above 2<sup>e-1</sup> and at most 2<sup>e</sup>.
@@ -65,7 +70,7 @@ public abstract class SpanNumbers {
                         null);
             }
         }
-        return new OfSource(FieldSource.of(context, field), divisor(column));
+        return new OfSource(FieldSource.of(context, field));
     }
 
     private static boolean isSingle(Level level) {
@@ -114,6 +119,13 @@ public abstract class SpanNumbers {
         public void load(int[] spans, int count, double[] values) {
             for (int i = 0; i < count; i++) {
                 values[i] = numbers[owners == null ? spans[i] : owners[spans[i]]] / divisor;
+            }
+        }
+
+        @Override
+        public void loadUnscaled(int[] spans, int count, double[] values) {
+            for (int i = 0; i < count; i++) {
+                values[i] = numbers[owners == null ? spans[i] : owners[spans[i]]];
             }
         }
 
@@ -189,16 +201,14 @@ public abstract class SpanNumbers {
         }
     }
 
-    /** Any field, value by value. */
+    /** Fields of parents, events and links, value by value. */
     private static final class OfSource extends SpanNumbers {
         private final FieldSource source;
-        private final double divisor;
         private final Cursor at = new Cursor();
         private final Cell cell = new Cell();
 
-        OfSource(FieldSource source, double divisor) {
+        OfSource(FieldSource source) {
             this.source = source;
-            this.divisor = divisor;
         }
 
         @Override
@@ -206,7 +216,7 @@ public abstract class SpanNumbers {
             for (int i = 0; i < count; i++) {
                 at.span = spans[i];
                 source.load(at, cell);
-                values[i] = Type.isNumeric(cell.type) ? cell.number() / divisor : Double.NaN;
+                values[i] = Type.isNumeric(cell.type) ? cell.number() : Double.NaN;
             }
         }
 

@@ -8,17 +8,28 @@ import io.tempo.core.traceql.MetricsFunctionName;
 import java.io.IOException;
 
 /** What a function adds up, by group and interval. For one thread. */
-abstract sealed class Accumulator permits Counts, Extremes, Sums, Buckets {
+abstract sealed class Accumulator permits Counts, Extremes, Sums, Buckets, Sketches {
 
-    static Accumulator of(MetricsFunctionName function, int intervals, SeriesMemory memory) {
+    static Accumulator of(MetricsUnit unit, MetricsFunctionName function, SeriesMemory memory) {
+        int intervals = unit.axis().intervals();
         return switch (function) {
             case RATE, COUNT_OVER_TIME -> new Counts(intervals, memory);
             case MIN_OVER_TIME -> new Extremes(false, intervals, memory);
             case MAX_OVER_TIME -> new Extremes(true, intervals, memory);
             case SUM_OVER_TIME, AVG_OVER_TIME -> new Sums(intervals, memory);
-            case HISTOGRAM_OVER_TIME, QUANTILE_OVER_TIME -> new Buckets(intervals, memory);
+            case HISTOGRAM_OVER_TIME -> new Buckets(intervals, memory);
+            case QUANTILE_OVER_TIME ->
+                    unit.request().encoding() == SeriesEncoding.V1
+                            ? new Buckets(intervals, memory)
+                            : new Sketches(intervals, unit.extrapolated(), memory, memory.share());
         };
     }
+
+    /** Called before the batches of a table, with about how many spans they have. */
+    void beginTable(int spans) {}
+
+    /** Called after the last batch of a table. */
+    void endTable() {}
 
     /** Makes room for so many groups; new ones are empty. */
     abstract void grow(int groups);

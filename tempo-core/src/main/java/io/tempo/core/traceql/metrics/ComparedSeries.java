@@ -11,6 +11,7 @@ import io.tempo.core.traceql.engine.TableEvaluation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -22,7 +23,8 @@ import java.util.function.BooleanSupplier;
 /**
  * How often each value of each attribute occurs in the selection and in the baseline of {@code
  * compare}. Of values that are too many, the most frequent ones are kept; how often the attribute
- * occurs at all is always exact.
+ * occurs at all is exact. Likewise, of attributes that are too many or take too much memory the most
+ * frequent ones are kept, and long values are shortened; {@link #warnings} reports both.
  */
 final class ComparedSeries extends UnitSeries {
 
@@ -37,6 +39,14 @@ final class ComparedSeries extends UnitSeries {
 
     private static final int MIN_KEPT = 100;
 
+    /** Attributes of an answer. Up to twice as many are counted. */
+    private static final int MAX_ATTRIBUTES = 1000;
+
+    /** Characters of a value; enough to tell URLs and most SQL statements apart. */
+    private static final int MAX_VALUE_LENGTH = 512;
+
+    private static final String ELLIPSIS = "…";
+
     private final MetricsUnit unit;
     private final MetricsFunction.Compare function;
     private final SeriesMemory memory;
@@ -50,6 +60,12 @@ final class ComparedSeries extends UnitSeries {
 
     private int size;
 
+    /** Memory of all attributes. */
+    private long bytes;
+
+    private boolean hasShortenedValues;
+    private boolean hasDroppedAttributes;
+
     ComparedSeries(MetricsUnit unit, MetricsFunction.Compare function, SeriesMemory memory) {
         this.unit = unit;
         this.function = function;
@@ -62,10 +78,22 @@ final class ComparedSeries extends UnitSeries {
     /** Counts of one attribute: by group, then by interval. */
     private static final class Occurrences {
         final Map<AnyValue, CellCounts> values = new HashMap<>();
+        final String name;
         final double[] total;
 
-        Occurrences(int cells) {
+        /** The sum of {@link #total} for each group. */
+        final double[] spans = new double[GROUPS.length];
+
+        long bytes;
+
+        Occurrences(String name, int cells) {
+            this.name = name;
             total = new double[cells];
+        }
+
+        void add(int cell, double count) {
+            total[cell] += count;
+            spans[cell < total.length / 2 ? BASELINE : SELECTION] += count;
         }
     }
 
@@ -97,9 +125,9 @@ final class ComparedSeries extends UnitSeries {
      * @param row has the cells of the window
      */
     void addTotal(String attribute, double[] row, IntervalWindow window) {
-        double[] total = occurrences(attribute).total;
+        Occurrences occurrences = occurrences(attribute);
         for (int cell = 0; cell < window.width(); cell++) {
-            total[window.widen(cell)] += row[cell];
+            occurrences.add(window.widen(cell), row[cell]);
         }
     }
 
@@ -119,48 +147,145 @@ final class ComparedSeries extends UnitSeries {
     }
 
     private void add(Occurrences to, AnyValue value, SparseRow more) {
-        CellCounts counts = counts(to, value);
+        CellCounts counts = counts(to, shortened(value));
         long before = counts.bytes();
         counts.add(more);
-        memory.reserve(counts.bytes() - before, size);
+        reserve(to, counts.bytes() - before);
+    }
+
+    private AnyValue shortened(AnyValue value) {
+        String text = value.getStringValue();
+        if (text.length() <= MAX_VALUE_LENGTH) {
+            return value;
+        }
+        hasShortenedValues = true;
+        int end = MAX_VALUE_LENGTH - ELLIPSIS.length();
+        end -= Character.isLowSurrogate(text.charAt(end)) ? 1 : 0;
+        return AnyValue.newBuilder().setStringValue(text.substring(0, end) + ELLIPSIS).build();
+    }
+
+    /** Takes memory for an attribute; gives it back if negative. */
+    private void reserve(Occurrences occurrences, long more) {
+        memory.reserve(more, size);
+        occurrences.bytes += more;
+        bytes += more;
+    }
+
+    private static long memoryBytes(AnyValue value, CellCounts counts) {
+        return SeriesKey.of(new AnyValue[] {value}).memoryBytes() + counts.bytes();
     }
 
     private CellCounts counts(Occurrences occurrences, AnyValue value) {
         CellCounts counts = occurrences.values.get(value);
         if (counts == null) {
             counts = new CellCounts(2 * intervals);
-            memory.reserve(
-                    SeriesKey.of(new AnyValue[] {value}).memoryBytes() + counts.bytes(), ++size);
+            size++;
+            reserve(occurrences, memoryBytes(value, counts));
             occurrences.values.put(value, counts);
         }
         return counts;
     }
 
+    /** The counts of an attribute. All calls for one attribute of a table follow each other. */
     private Occurrences occurrences(String attribute) {
         Occurrences known = attributes.get(attribute);
         if (known == null) {
-            memory.reserve(200 + 2L * intervals * Double.BYTES, ++size);
-            known = new Occurrences(2 * intervals);
+            dropRareAttributes();
+            known = new Occurrences(attribute, 2 * intervals);
+            size++;
+            reserve(known, 250 + attribute.length() + 2L * intervals * Double.BYTES);
             attributes.put(attribute, known);
         }
         return known;
     }
 
-    @Override
-    void add(UnitSeries other) {
-        ((ComparedSeries) other)
-                .attributes.forEach(
-                        (name, theirs) -> {
-                            Occurrences ours = occurrences(name);
-                            addAll(ours.total, theirs.total);
-                            theirs.values.forEach((value, counts) -> add(ours, value, counts));
-                            shrink(ours);
-                        });
+    /** Halves the attributes when they are too many or take too much memory. */
+    private void dropRareAttributes() {
+        if (attributes.size() < 2 * MAX_ATTRIBUTES && bytes <= memory.share()) {
+            return;
+        }
+        List<Occurrences> ranked = byFrequency();
+        while (ranked.size() > MAX_ATTRIBUTES || (ranked.size() > 1 && bytes > memory.share() / 2)) {
+            Occurrences rarest = ranked.removeLast();
+            attributes.remove(rarest.name);
+            size -= 1 + rarest.values.size();
+            reserve(rarest, -rarest.bytes);
+            hasDroppedAttributes = true;
+        }
     }
 
-    private static void addAll(double[] to, double[] from) {
-        for (int i = 0; i < to.length; i++) {
-            to[i] += from[i];
+    /**
+     * The attributes, the most frequent first. The group in which an attribute has its larger share
+     * counts, so that one that marks a small selection is kept.
+     */
+    private List<Occurrences> byFrequency() {
+        double[] all = {1, 1};
+        for (Occurrences one : attributes.values()) {
+            all[BASELINE] = Math.max(all[BASELINE], one.spans[BASELINE]);
+            all[SELECTION] = Math.max(all[SELECTION], one.spans[SELECTION]);
+        }
+        List<Occurrences> ranked = new ArrayList<>(attributes.values());
+        ranked.sort(
+                Comparator.comparingDouble(
+                                (Occurrences one) ->
+                                        -Math.max(
+                                                one.spans[BASELINE] / all[BASELINE],
+                                                one.spans[SELECTION] / all[SELECTION]))
+                        .thenComparing(one -> one.name));
+        return ranked;
+    }
+
+    /** The most frequent attributes, as many as the answer has room for; at least one. */
+    private List<Occurrences> shownAttributes() {
+        List<Occurrences> ranked = byFrequency();
+        long room = memory.room();
+        int count = 0;
+        while (count < Math.min(ranked.size(), MAX_ATTRIBUTES)) {
+            long series = 2 + 2 * Math.min(shown(), ranked.get(count).values.size());
+            room -= series * intervals * Series.SAMPLE_BYTES;
+            if (room < 0 && count > 0) {
+                break;
+            }
+            count++;
+        }
+        return ranked.subList(0, count);
+    }
+
+    @Override
+    List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        int shown = shownAttributes().size();
+        if (hasDroppedAttributes || shown < attributes.size()) {
+            warnings.add(
+                    "compare() shows only the "
+                            + shown
+                            + " most frequent attributes, and counts of the rarer ones among them"
+                            + " may be too low. Filter the spans to see others");
+        }
+        if (hasShortenedValues) {
+            warnings.add(
+                    "compare() shortened values to "
+                            + MAX_VALUE_LENGTH
+                            + " characters, ending in "
+                            + ELLIPSIS);
+        }
+        return warnings;
+    }
+
+    @Override
+    void add(UnitSeries other) {
+        ComparedSeries part = (ComparedSeries) other;
+        hasShortenedValues |= part.hasShortenedValues;
+        hasDroppedAttributes |= part.hasDroppedAttributes;
+        // Sorted, because the order decides which attributes are dropped.
+        for (Occurrences theirs : new TreeMap<>(part.attributes).values()) {
+            Occurrences ours = occurrences(theirs.name);
+            for (int cell = 0; cell < theirs.total.length; cell++) {
+                ours.add(cell, theirs.total[cell]);
+            }
+            theirs.values.forEach((value, counts) -> add(ours, value, counts));
+            shrink(ours);
+            dropRareAttributes();
         }
     }
 
@@ -181,7 +306,7 @@ final class ComparedSeries extends UnitSeries {
                             boolean rare = !keep.contains(entry.getKey());
                             if (rare) {
                                 size--;
-                                memory.release(entry.getValue().bytes());
+                                reserve(occurrences, -memoryBytes(entry.getKey(), entry.getValue()));
                             }
                             return rare;
                         });
@@ -218,7 +343,8 @@ final class ComparedSeries extends UnitSeries {
     @Override
     List<PointSeries> finish() {
         List<PointSeries> series = new ArrayList<>();
-        Map<String, Occurrences> sorted = new TreeMap<>(attributes);
+        Map<String, Occurrences> sorted = new TreeMap<>();
+        shownAttributes().forEach(one -> sorted.put(one.name, one));
         sorted.forEach(
                 (name, occurrences) -> {
                     for (int group = BASELINE; group <= SELECTION; group++) {
@@ -262,6 +388,10 @@ final class ComparedSeries extends UnitSeries {
 
     @Override
     void write(CodedOutputStream out) throws IOException {
+        if (unit.request().encoding() != SeriesEncoding.V1) {
+            out.writeBoolNoTag(hasShortenedValues);
+            out.writeBoolNoTag(hasDroppedAttributes);
+        }
         out.writeUInt32NoTag(attributes.size());
         for (Map.Entry<String, Occurrences> entry : attributes.entrySet()) {
             out.writeStringNoTag(entry.getKey());
@@ -277,7 +407,11 @@ final class ComparedSeries extends UnitSeries {
     }
 
     @Override
-    void read(CodedInputStream in) throws IOException {
+    void read(CodedInputStream in, SeriesEncoding encoding) throws IOException {
+        if (encoding != SeriesEncoding.V1) {
+            hasShortenedValues = in.readBool();
+            hasDroppedAttributes = in.readBool();
+        }
         int names = Encoded.count(in);
         for (int n = 0; n < names; n++) {
             String name = in.readString();
@@ -286,7 +420,9 @@ final class ComparedSeries extends UnitSeries {
             }
             Occurrences occurrences = occurrences(name);
             scratch.read(in);
-            scratch.copyTo(occurrences.total, 0);
+            for (int i = 0; i < scratch.size; i++) {
+                occurrences.add(scratch.cells[i], scratch.values[i]);
+            }
             int values = Encoded.count(in);
             for (int v = 0; v < values; v++) {
                 AnyValue value = AnyValue.parseFrom(in.readByteArray());

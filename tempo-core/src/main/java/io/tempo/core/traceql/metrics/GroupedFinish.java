@@ -68,13 +68,8 @@ final class GroupedFinish {
                                     labels,
                                     isAverage() ? sums.means(group) : sums.sums(group),
                                     exemplars(candidates)));
-            case Buckets buckets -> {
-                if (function.quantiles().isEmpty()) {
-                    addHistogram(labels, buckets, group, candidates);
-                } else {
-                    addQuantiles(labels, buckets, group, candidates);
-                }
-            }
+            case Buckets buckets -> addHistogram(labels, buckets, group, candidates);
+            case Sketches sketches -> addQuantiles(labels, sketches, group, candidates);
         }
     }
 
@@ -157,31 +152,25 @@ final class GroupedFinish {
         }
     }
 
-    /** An exemplar goes to the quantile that is nearest to it over all intervals. */
+    /** An exemplar goes to the quantile that is nearest to it, on average over the intervals. */
     private void addQuantiles(
             List<KeyValue> labels,
-            Buckets buckets,
+            Sketches sketches,
             int group,
             List<ExemplarSet.Candidate> candidates) {
         int n = function.quantiles().size();
-        double[] overall = new double[Buckets.COUNT];
-        double[][] values = new double[n][axis.intervals()];
-        double[] counts = new double[Buckets.COUNT];
-        for (int i = 0; i < axis.intervals(); i++) {
-            for (int e = 0; e < Buckets.COUNT; e++) {
-                int row = buckets.row(group, e);
-                counts[e] = row < 0 ? 0 : buckets.grid.cells[buckets.grid.start(row) + i];
-                overall[e] += counts[e];
-            }
-            for (int q = 0; q < n; q++) {
-                values[q][i] = Quantiles.of(function.quantiles().get(q), counts) / bucketUnit;
-            }
-        }
+        double[][] values = sketches.quantiles(group, function.quantiles());
         List<List<Exemplar>> exemplars = new ArrayList<>(n);
         double[] levels = new double[n];
         for (int q = 0; q < n; q++) {
             exemplars.add(new ArrayList<>());
-            levels[q] = Quantiles.of(function.quantiles().get(q), overall) / bucketUnit;
+            int filled = 0;
+            for (int i = 0; i < axis.intervals(); i++) {
+                values[q][i] /= bucketUnit;
+                levels[q] += values[q][i];
+                filled += values[q][i] == 0 ? 0 : 1;
+            }
+            levels[q] /= Math.max(1, filled);
         }
         for (ExemplarSet.Candidate candidate : candidates) {
             int nearest = 0;

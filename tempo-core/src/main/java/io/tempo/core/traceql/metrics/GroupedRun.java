@@ -62,7 +62,10 @@ final class GroupedRun {
 
     /** Adds all spans to the accumulator. */
     void evaluate(BooleanSupplier cancelled) {
+        Bits candidates = evaluation.candidates();
+        accumulator.beginTable(candidates.count(0, candidates.size()));
         new SpanFeed(table, evaluation, unit.sampling(), unit.axis(), cancelled, this::add).run();
+        accumulator.endTable();
     }
 
     /** The groups, by number. */
@@ -82,8 +85,13 @@ final class GroupedRun {
                 batch.retainValues();
             }
             case HISTOGRAM_OVER_TIME, QUANTILE_OVER_TIME -> {
-                numbers.loadExponents(batch.spans, batch.count, batch.exponents);
-                batch.retainExponents();
+                if (accumulator instanceof Sketches) {
+                    numbers.loadUnscaled(batch.spans, batch.count, batch.values);
+                    batch.retainValues();
+                } else {
+                    numbers.loadExponents(batch.spans, batch.count, batch.exponents);
+                    batch.retainExponents();
+                }
             }
         }
         if (batch.count == 0) {
@@ -141,20 +149,11 @@ final class GroupedRun {
     }
 
     private int exponent(int[] span) {
-        return switch (function.function()) {
-            case HISTOGRAM_OVER_TIME, QUANTILE_OVER_TIME -> {
-                int[] exponent = new int[1];
-                numbers.loadExponents(span, 1, exponent);
-                yield exponent[0];
-            }
-            case RATE,
-                    COUNT_OVER_TIME,
-                    MIN_OVER_TIME,
-                    MAX_OVER_TIME,
-                    SUM_OVER_TIME,
-                    AVG_OVER_TIME ->
-                    0;
-        };
+        int[] exponent = new int[1];
+        if (accumulator instanceof Buckets) {
+            numbers.loadExponents(span, 1, exponent);
+        }
+        return exponent[0];
     }
 
     /** What was measured; NaN where the point of the series is to be shown. */

@@ -37,7 +37,7 @@ final class GroupedSeries extends UnitSeries {
     }
 
     private Accumulator newAccumulator() {
-        return Accumulator.of(function.function(), unit.axis().intervals(), memory);
+        return Accumulator.of(unit, function.function(), memory);
     }
 
     @Override
@@ -112,6 +112,13 @@ final class GroupedSeries extends UnitSeries {
         return finish.series();
     }
 
+    @Override
+    List<String> warnings() {
+        return accumulator instanceof Sketches sketches
+                ? sketches.warning().stream().toList()
+                : List.of();
+    }
+
     /** Whether nothing found is a series of zeros, rather than none. */
     private boolean countsSpans() {
         return function.function() == MetricsFunctionName.RATE
@@ -142,7 +149,7 @@ final class GroupedSeries extends UnitSeries {
     }
 
     @Override
-    void read(CodedInputStream in) throws IOException {
+    void read(CodedInputStream in, SeriesEncoding encoding) throws IOException {
         int count = Encoded.count(in);
         for (int g = 0; g < count; g++) {
             SeriesKey key = SeriesKey.read(in, function.by().size());
@@ -150,7 +157,11 @@ final class GroupedSeries extends UnitSeries {
             if (groups.containsKey(key)) {
                 throw new IOException("a group occurs twice");
             }
-            accumulator.read(group(key), in);
+            if (encoding == SeriesEncoding.V1 && accumulator instanceof Sketches sketches) {
+                sketches.readHistogram(group(key), in);
+            } else {
+                accumulator.read(group(key), in);
+            }
         }
         int candidates = Encoded.count(in);
         for (int i = 0; i < candidates; i++) {

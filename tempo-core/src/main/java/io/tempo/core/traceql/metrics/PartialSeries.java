@@ -15,9 +15,6 @@ import java.util.List;
  */
 public final class PartialSeries {
 
-    /** Of {@link #toBytes}; another one for every change of the form. */
-    private static final int FORM = 1;
-
     private final MetricsPlan plan;
     private final SeriesMemory memory;
     private final List<UnitSeries> units = new ArrayList<>();
@@ -25,7 +22,7 @@ public final class PartialSeries {
 
     PartialSeries(MetricsPlan plan) {
         this.plan = plan;
-        this.memory = new SeriesMemory(plan.request());
+        this.memory = new SeriesMemory(plan.request(), plan.units().size());
         long exemplars = 0;
         for (MetricsUnit unit : plan.units()) {
             units.add(unit.empty(memory));
@@ -59,6 +56,11 @@ public final class PartialSeries {
         return memory.bytes() + exemplarBytes;
     }
 
+    /** Sentences for the user about what is less exact or complete than usual; mostly none. */
+    public List<String> warnings() {
+        return units.stream().flatMap(unit -> unit.warnings().stream()).distinct().toList();
+    }
+
     /** How many groups there are; a histogram counts one for each of its buckets. */
     public int seriesCount() {
         int count = 0;
@@ -69,14 +71,14 @@ public final class PartialSeries {
     }
 
     /**
-     * Encoded, for {@link #fromBytes} in another process of the same version. The form is this
-     * package's own business.
+     * Encoded, for {@link #fromBytes} in another process, in the {@link SeriesEncoding} of the
+     * request.
      */
     public byte[] toBytes() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
-            out.write((byte) FORM);
+            out.write((byte) plan.request().encoding().number());
             out.writeFixed64NoTag(plan.fingerprint());
             for (UnitSeries unit : units) {
                 unit.write(out);
@@ -100,15 +102,16 @@ public final class PartialSeries {
         try {
             CodedInputStream in = CodedInputStream.newInstance(bytes);
             in.pushLimit(bytes.length);
-            int form = in.readRawByte();
-            if (form != FORM) {
-                throw new IOException("form " + form + " instead of " + FORM);
+            int number = in.readRawByte();
+            int newest = plan.request().encoding().number();
+            if (number < 1 || number > newest) {
+                throw new IOException("encoding " + number + ", expected 1 to " + newest);
             }
             if (in.readFixed64() != plan.fingerprint()) {
                 throw new IOException("of another query");
             }
             for (UnitSeries unit : series.units) {
-                unit.read(in);
+                unit.read(in, SeriesEncoding.upTo(number));
             }
             if (!in.isAtEnd()) {
                 throw new IOException(in.getBytesUntilLimit() + " bytes too many");

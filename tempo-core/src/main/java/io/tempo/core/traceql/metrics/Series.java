@@ -16,6 +16,9 @@ import java.util.List;
  */
 public record Series(List<KeyValue> labels, double[] values, List<Exemplar> exemplars) {
 
+    /** Heap bytes that a value takes as a sample of a message and then as JSON, about. */
+    public static final long SAMPLE_BYTES = 64;
+
     /** Whether no interval has a value. */
     public boolean isEmpty() {
         for (double value : values) {

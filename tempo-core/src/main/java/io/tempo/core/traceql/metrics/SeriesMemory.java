@@ -5,14 +5,17 @@ final class SeriesMemory {
 
     private final long maxBytes;
     private final int intervals;
+    private final int units;
     private long bytes;
 
     /**
      * Starts with nothing taken.
      *
+     * @param units how many functions of the query share the memory
      * @throws SeriesLimitException if not even one series fits: a count without spans has one, too
      */
-    SeriesMemory(MetricsRequest request) {
+    SeriesMemory(MetricsRequest request, int units) {
+        this.units = units;
         this.maxBytes = request.maxBytes();
         this.intervals = request.axis().intervals();
         if (!hasRoom((long) intervals * Double.BYTES)) {
@@ -22,6 +25,19 @@ final class SeriesMemory {
 
     long bytes() {
         return bytes;
+    }
+
+    /**
+     * What one function may take before it gives up detail. The other half is for labels and for
+     * the answer.
+     */
+    long share() {
+        return maxBytes / 2 / units;
+    }
+
+    /** Bytes that are not taken. */
+    long room() {
+        return maxBytes - bytes;
     }
 
     /** Whether so many more bytes may be taken. */

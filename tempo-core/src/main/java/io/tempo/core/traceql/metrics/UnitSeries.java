@@ -25,8 +25,11 @@ abstract sealed class UnitSeries permits GroupedSeries, ComparedSeries {
     /** The series, when all is added up. Changes nothing. */
     abstract List<PointSeries> finish();
 
+    /** See {@link PartialSeries#warnings}. */
+    abstract List<String> warnings();
+
     abstract void write(CodedOutputStream out) throws IOException;
 
     /** Reads what {@link #write} wrote into nothing. */
-    abstract void read(CodedInputStream in) throws IOException;
+    abstract void read(CodedInputStream in, SeriesEncoding encoding) throws IOException;
 }

@@ -92,6 +92,53 @@ class CompareTest {
     }
 
     @Test
+    void shortensLongValuesAndSaysSo() {
+        TestSpans spans = new TestSpans();
+        for (int i = 1; i <= 100; i++) {
+            String prompt = (i <= 3 ? "a" : "b" + i) + "\uD83D\uDE00".repeat(20_000) + i;
+            spans.begin(i, i, 0).time(START + SECOND, 1).attribute("prompt", prompt).end();
+        }
+        MetricsRequest request = new MetricsRequest(TimeAxis.instant(START, END), true, 0, 1 << 20);
+        MetricsPlan plan = Metrics.plan("{ } | compare({ status = error })", request);
+        SpanTable table = new SpanTable(spans.columns());
+
+        assertThat(answer(plan, List.of(table)))
+                .contains("baseline span.prompt=a" + "\uD83D\uDE00".repeat(255) + "… [3.0]")
+                .contains("baseline_total span.prompt=nil [100.0]");
+        assertThat(PartialSeries.fromBytes(plan, Metrics.evaluate(plan, table).toBytes()).warnings())
+                .containsExactly("compare() shortened values to 512 characters, ending in …");
+    }
+
+    @Test
+    void keepsTheFrequentAttributesOfManyAndSaysSo() {
+        TestSpans spans = new TestSpans();
+        for (int i = 1; i <= 20_000; i++) {
+            spans.begin(i, i, 0).time(START + SECOND, 1).attribute("key" + i, "x");
+            spans.attribute(i % 2 == 0 ? "zone" : "user", "a");
+            if (i == 7) {
+                spans.status(2, "").attribute("cause", "timeout");
+            }
+            spans.end();
+        }
+        SpanTable table = new SpanTable(spans.columns());
+        for (TimeAxis axis :
+                List.of(TimeAxis.instant(START, END), TimeAxis.range(START, END, SECOND))) {
+            long maxBytes = 2 << 20;
+            MetricsRequest request = new MetricsRequest(axis, false, 0, maxBytes);
+            MetricsPlan plan = Metrics.plan("{ } | compare({ status = error })", request);
+            PartialSeries all = Metrics.evaluate(plan, table);
+            all.add(Metrics.evaluate(plan, table));
+
+            assertThat(answer(plan, List.of(table, table)))
+                    .anyMatch(line -> line.matches("baseline span.zone=a .*20000.0.*"))
+                    .anyMatch(line -> line.matches("selection span.cause=timeout .*2.0.*"));
+            long samples = plan.finish(all).stream().mapToLong(Series::sampleCount).sum();
+            assertThat(all.memoryBytes() + samples * Series.SAMPLE_BYTES).isLessThan(maxBytes);
+            assertThat(all.warnings()).singleElement().asString().contains("most frequent");
+        }
+    }
+
+    @Test
     void countsTextsBesideNumbersAndServicesWithoutName() throws IOException {
         TestSpans spans = new TestSpans();
         spans.service("shop");

@@ -2,6 +2,7 @@ package io.tempo.core.traceql.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -10,6 +11,7 @@ import com.google.protobuf.util.JsonFormat;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.model.AttributeScope;
 import io.tempo.core.tempopb.QueryInstantResponse;
 import io.tempo.core.tempopb.QueryRangeResponse;
 import io.tempo.core.testing.Golden;
@@ -19,9 +21,11 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -52,6 +56,35 @@ class GoldenMetricsTest {
         return tests(List.of(new SpanTable(spans)));
     }
 
+    @Test
+    void quantilesAreThoseOfTheSpans() throws IOException {
+        SpanColumns spans = GoldenSpans.columns();
+        TimeAxis axis = TimeAxis.range(START, END, STEP);
+        MetricsPlan plan =
+                Metrics.range(
+                        "{ resource.service.name = \"checkout\" } | quantile_over_time(duration, .99)",
+                        axis);
+        SpanTable table = new SpanTable(spans);
+        TraceTable.AttributeColumn services =
+                table.attribute(AttributeScope.RESOURCE, "service.name");
+        long[] starts = table.numbers(TraceTable.NumberField.SPAN_START);
+        long[] durations = table.numbers(TraceTable.NumberField.SPAN_DURATION);
+        double[] found = Metrics.answer(plan, GoldenBlocks.tables("vParquet5")).getFirst().values();
+        for (int i = 1; i < found.length; i++) {
+            List<Long> sorted = new ArrayList<>();
+            for (int s = 0; s < table.spanCount(); s++) {
+                int service = (int) services.values()[table.spanResource()[s]];
+                if (axis.interval(starts[s]) == i
+                        && services.strings().text(service).equals("checkout")) {
+                    sorted.add(durations[s]);
+                }
+            }
+            sorted.sort(null);
+            double exact = sorted.get(Math.ceilDiv(99 * sorted.size(), 100) - 1) / 1e9;
+            assertThat(found[i]).isCloseTo(exact, withinPercentage(1));
+        }
+    }
+
     private static Stream<DynamicTest> tests(List<TraceTable> tables) {
         return Golden.queries("range", "instant").stream()
                 .map(query -> DynamicTest.dynamicTest(query.toString(), () -> test(query, tables)));
@@ -67,7 +100,7 @@ class GoldenMetricsTest {
                 query.kind().equals("range")
                         ? range(query.text(), tables)
                         : instant(query.text(), tables);
-        assertThat(Golden.metricsDifferences(query.answer(), Golden.normalMetrics(body))).isEmpty();
+        assertThat(Golden.metricsDifferences(query, Golden.normalMetrics(body))).isEmpty();
     }
 
     private static JsonNode range(String query, List<TraceTable> tables)

@@ -95,6 +95,7 @@ class MetricsProperties {
 
     private static void assertEqual(
             String query, List<Series> found, Map<String, double[]> expected) {
+        double error = query.contains("quantile") ? 0.01 : 1e-9;
         Map<String, double[]> actual = new TreeMap<>();
         for (Series series : found) {
             StringBuilder key = new StringBuilder();
@@ -111,7 +112,7 @@ class MetricsProperties {
                         } else {
                             assertThat(values[i])
                                     .as(query + key)
-                                    .isCloseTo(wanted, within(1e-9 * Math.abs(wanted)));
+                                    .isCloseTo(wanted, within(error * Math.abs(wanted)));
                         }
                     }
                 });
@@ -218,12 +219,10 @@ class MetricsProperties {
                 }
             }
             case QUANTILE_OVER_TIME -> {
-                if (group.values.stream().flatMap(List::stream).anyMatch(v -> v >= 2)) {
-                    for (double q : function.quantiles()) {
-                        series.put(
-                                key + "p = double " + q + "; ",
-                                each(group, v -> quantile(v, q) / unit));
-                    }
+                for (double q : function.quantiles()) {
+                    series.put(
+                            key + "p = double " + q + "; ",
+                            each(group, v -> quantile(v, q) / unit));
                 }
             }
         }
@@ -233,24 +232,12 @@ class MetricsProperties {
         return value > Math.pow(2, bucket - 1) && value <= Math.pow(2, bucket) && value >= 2;
     }
 
-    /** Over the bounds of the values' buckets, one by one. */
+    /** By nearest rank. */
     private static double quantile(List<Double> values, double q) {
-        List<Double> bounds = new ArrayList<>();
-        for (double value : values) {
-            if (value >= 2) {
-                bounds.add(Math.ceil(Math.log(value) / Math.log(2) - 1e-12));
-            }
-        }
-        if (bounds.isEmpty()) {
-            return 0;
-        }
-        bounds.sort(null);
-        int target = (int) Math.max(1, Math.ceil(q * bounds.size()));
-        double high = bounds.get(target - 1);
-        int first = bounds.indexOf(high);
-        double low = first == 0 ? high - 1 : bounds.get(first - 1);
-        int size = bounds.lastIndexOf(high) - first + 1;
-        return Math.pow(2, low + (high - low) * (target - first) / size);
+        List<Double> sorted = values.stream().sorted().toList();
+        return sorted.isEmpty()
+                ? 0
+                : sorted.get((int) Math.max(1, Math.ceil(q * sorted.size())) - 1);
     }
 
     private static double reduce(List<Double> values, DoubleBinaryOperator operator) {
@@ -286,7 +273,7 @@ class MetricsProperties {
                         "sum_over_time(" + number + ")",
                         "avg_over_time(" + number + ")",
                         "histogram_over_time(" + integer + ")",
-                        "quantile_over_time(" + integer + ", 0, .5, .9, 1)");
+                        "quantile_over_time(" + number + ", 0, .5, .9, 1)");
         StringBuilder by = new StringBuilder();
         for (int i = random.nextInt(4); i > 0; i--) {
             by.append(by.isEmpty() ? "" : ", ")

@@ -124,20 +124,4 @@ class PostStagesTest {
         assertThat(shown(result)).containsExactly("a [2.0, NaN]");
         assertThat(result.getFirst().exemplars().getFirst().value()).isEqualTo(2);
     }
-
-    @Test
-    void quantilesAreInterpolatedBetweenBoundsOfBuckets() {
-        double[] counts = new double[Buckets.COUNT];
-        assertThat(Quantiles.of(.5, counts)).isZero();
-        counts[3] = 1;
-        counts[4] = 1;
-        counts[5] = 1;
-        assertThat(Quantiles.of(0, counts)).isEqualTo(8);
-        assertThat(Quantiles.of(1, counts)).isEqualTo(32);
-        Arrays.fill(counts, 3, 6, 10);
-        assertThat(Quantiles.of(.5, counts)).isEqualTo(Math.pow(2, 3.5));
-        Arrays.fill(counts, 0);
-        counts[63] = 1.9;
-        assertThat(Quantiles.of(.9, counts)).isEqualTo(0x1p63);
-    }
 }

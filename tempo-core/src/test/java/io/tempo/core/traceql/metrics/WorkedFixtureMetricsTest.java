@@ -57,9 +57,9 @@ class WorkedFixtureMetricsTest {
                         + " resource.service.name=solo - 1",
                 "{ } | max_over_time(name) # ",
                 "{ } | quantile_over_time(duration, .5, .9) #"
-                        + " p=0.5 0.0335544 1.07374; p=0.9 0.134218 2.14748",
-                "{ } | quantile_over_time(span.int, 0, 1) # p=0 8 0; p=1 32 0",
-                "{ } | quantile_over_time(span.float, .5) # ",
+                        + " p=0.5 0.03 1; p=0.9 0.1 2",
+                "{ } | quantile_over_time(span.int, 0, 1) # p=0 5 1; p=1 20 1",
+                "{ } | quantile_over_time(span.float, .5) # p=0.5 2.5 0",
                 "{ } | histogram_over_time(duration) #"
                         + " __bucket=0.00838861 1 0; __bucket=0.0335544 2 0;"
                         + " __bucket=0.0671089 1 0; __bucket=0.134218 1 0;"

@@ -1,0 +1,253 @@
+package io.tempo.core.traceql.metrics;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * A {@link Sketch} for each group and interval, from which quantiles are taken.
+ *
+ * <p>All sketches have one scale: the finest at which they fit their share of the memory. Counts
+ * are integers and sketches only grow, so neither that scale nor any quantile depends on how the
+ * spans were divided into jobs. Histograms from a process of an earlier release are sketches of
+ * scale 0.
+ */
+final class Sketches extends Accumulator {
+
+    private static final byte[] EMPTY = {};
+    private static final int ARRAY_HEADER_BYTES = 20;
+    private static final int REFERENCE_BYTES = 4;
+
+    /** What a span counts where weights have fractions. */
+    private static final int EXTRAPOLATED_COUNT = 256;
+
+    private final int intervals;
+    private final int countPerSpan;
+    private final SeriesMemory memory;
+    private final long maxBytes;
+    private final Sketch.Writer writer = new Sketch.Writer();
+
+    /** By group, then by interval; null where there are no values. */
+    private byte[][] cells = {};
+
+    private int groups;
+    private int scale = SketchKeys.FINEST_SCALE;
+    private boolean hasHistograms;
+    private long bytes;
+    private long reservedBytes;
+
+    /** Null unless a table is being evaluated. */
+    private SketchBuffer buffer;
+
+    /** Buckets of the last sketch that quantiles were taken from: keys and running totals. */
+    private int[] keys = {};
+
+    private long[] ranks = {};
+
+    /**
+     * No groups yet.
+     *
+     * @param maxBytes above this, the scale is lowered
+     */
+    Sketches(int intervals, boolean extrapolated, SeriesMemory memory, long maxBytes) {
+        this.intervals = intervals;
+        this.countPerSpan = extrapolated ? EXTRAPOLATED_COUNT : 1;
+        this.memory = memory;
+        this.maxBytes = maxBytes;
+    }
+
+    @Override
+    void grow(int wanted) {
+        long needed = (long) wanted * intervals;
+        if (needed > cells.length) {
+            long roomy = Math.max(needed, cells.length + cells.length / 4L);
+            memory.reserve(
+                    roomy < Integer.MAX_VALUE - 8
+                            ? (roomy - cells.length) * REFERENCE_BYTES
+                            : Long.MAX_VALUE,
+                    wanted);
+            cells = Arrays.copyOf(cells, (int) roomy);
+        }
+        groups = Math.max(groups, wanted);
+    }
+
+    @Override
+    void beginTable(int spans) {
+        buffer = new SketchBuffer(intervals, countPerSpan, spans);
+    }
+
+    @Override
+    void add(SpanBatch batch) {
+        if (!buffer.hasRoom(batch)) {
+            drain();
+        }
+        buffer.add(batch);
+    }
+
+    @Override
+    void endTable() {
+        drain();
+        buffer = null;
+    }
+
+    private void drain() {
+        buffer.drain(
+                groups * intervals, (cell, sketch) -> add(cell, sketch, SketchKeys.FINEST_SCALE));
+    }
+
+    @Override
+    void add(int group, Accumulator other, int otherGroup) {
+        Sketches theirs = (Sketches) other;
+        hasHistograms |= theirs.hasHistograms;
+        for (int i = 0; i < intervals; i++) {
+            byte[] sketch = theirs.cells[otherGroup * intervals + i];
+            if (sketch != null) {
+                add(group * intervals + i, sketch, theirs.scale);
+            }
+        }
+    }
+
+    private void add(int cell, byte[] sketch, int itsScale) {
+        lowerScale(itsScale);
+        byte[] own = cells[cell];
+        set(
+                cell,
+                own == null && itsScale == scale
+                        ? sketch
+                        : writer.merge(own == null ? EMPTY : own, 0, sketch, itsScale - scale));
+        while (bytes > maxBytes && scale > 0) {
+            lowerScale(scale - 1);
+        }
+        memory.reserve(bytes - reservedBytes, groups);
+        reservedBytes = bytes;
+    }
+
+    private void set(int cell, byte[] sketch) {
+        bytes += sketch.length + (cells[cell] == null ? ARRAY_HEADER_BYTES : -cells[cell].length);
+        cells[cell] = sketch;
+    }
+
+    private void lowerScale(int most) {
+        if (most >= scale) {
+            return;
+        }
+        for (int cell = 0; cell < groups * intervals; cell++) {
+            if (cells[cell] != null) {
+                set(cell, writer.merge(cells[cell], scale - most, EMPTY, 0));
+            }
+        }
+        scale = most;
+    }
+
+    /**
+     * Quantiles of a group by nearest rank: the smallest value that at least the given share of all
+     * values does not exceed.
+     *
+     * @return by quantile, then by interval; 0 for an interval without values
+     */
+    double[][] quantiles(int group, List<Double> quantiles) {
+        double[][] values = new double[quantiles.size()][intervals];
+        for (int i = 0; i < intervals; i++) {
+            byte[] sketch = cells[group * intervals + i];
+            int buckets = sketch == null ? 0 : decode(sketch);
+            for (int q = 0; buckets > 0 && q < values.length; q++) {
+                // Without the factor, 0.07 * 100 would be rounded up to 8.
+                double share = quantiles.get(q) * ranks[buckets - 1] * (1 - 1e-15);
+                int at = Arrays.binarySearch(ranks, 0, buckets, (long) Math.ceil(share));
+                values[q][i] = SketchKeys.value(keys[at < 0 ? -at - 1 : at], scale);
+            }
+        }
+        return values;
+    }
+
+    /** Fills {@link #keys} and {@link #ranks}; returns the number of buckets. */
+    private int decode(byte[] sketch) {
+        if (keys.length < sketch.length / 2) {
+            keys = new int[sketch.length];
+            ranks = new long[sketch.length];
+        }
+        int buckets = 0;
+        long rank = 0;
+        for (Sketch.Reader in = new Sketch.Reader(sketch); in.next(); buckets++) {
+            rank += in.count;
+            keys[buckets] = in.key;
+            ranks[buckets] = rank;
+        }
+        return buckets;
+    }
+
+    /** A warning for the user if quantiles may be wrong by more than 1%. */
+    Optional<String> warning() {
+        if (scale >= SketchKeys.ACCURATE_SCALE) {
+            return Optional.empty();
+        }
+        String reason =
+                hasHistograms
+                        ? "a querier or live-store of an earlier release answered with powers of"
+                                + " two, and left out floats and values below 2"
+                        : "more accurate ones need too much memory. Group by fewer attributes, or"
+                                + " use a longer step";
+        return Optional.of(
+                String.format(
+                        Locale.ROOT,
+                        "Quantiles may be wrong by up to %.0f%%: %s",
+                        Math.ceil(100 * SketchKeys.error(scale)),
+                        reason));
+    }
+
+    @Override
+    int size() {
+        return groups;
+    }
+
+    @Override
+    void write(int group, CodedOutputStream out) throws IOException {
+        out.writeUInt32NoTag(scale);
+        out.writeBoolNoTag(hasHistograms);
+        for (int i = 0; i < intervals; i++) {
+            byte[] sketch = cells[group * intervals + i];
+            if (sketch != null) {
+                out.writeUInt32NoTag(i + 1);
+                out.writeByteArrayNoTag(sketch);
+            }
+        }
+        out.writeUInt32NoTag(0);
+    }
+
+    @Override
+    void read(int group, CodedInputStream in) throws IOException {
+        int theirScale = in.readUInt32();
+        if (theirScale < 0 || theirScale > SketchKeys.FINEST_SCALE) {
+            throw new IOException("quantile sketches of scale " + theirScale);
+        }
+        hasHistograms |= in.readBool();
+        for (int i = in.readUInt32(); i != 0; i = in.readUInt32()) {
+            if (i < 0 || i > intervals) {
+                throw new IOException("a sketch of interval " + i + " of " + intervals);
+            }
+            byte[] sketch = in.readByteArray();
+            Sketch.check(sketch, theirScale);
+            add(group * intervals + i - 1, sketch, theirScale);
+        }
+    }
+
+    /** Reads a group that {@link Buckets#write} wrote, as earlier releases do for quantiles. */
+    void readHistogram(int group, CodedInputStream in) throws IOException {
+        hasHistograms = true;
+        SparseRow row = new SparseRow(intervals);
+        for (long present = in.readFixed64(); present != 0; present &= present - 1) {
+            int key = SketchKeys.ofExponent(Long.numberOfTrailingZeros(present));
+            row.read(in);
+            for (int i = 0; i < row.size; i++) {
+                long count = Math.round(row.values[i] * countPerSpan);
+                writer.add(key, Math.clamp(count, 1, Sketch.MAX_COUNT));
+                add(group * intervals + row.cells[i], writer.finish(), 0);
+            }
+        }
+    }
+}
