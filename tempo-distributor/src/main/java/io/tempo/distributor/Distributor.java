@@ -14,7 +14,7 @@ import io.tempo.core.server.RequestException;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Map;
 import java.util.function.Function;
 
 /**
@@ -28,7 +28,7 @@ public final class Distributor {
     private final Function<TenantId, IngestionLimits> limits;
     private final Duration retryAfter;
     private final DistributorMetrics metrics;
-    private final ConcurrentHashMap<TenantId, RateLimiter> limiters = new ConcurrentHashMap<>();
+    private final Map<TenantId, RateLimiter> limiters = RecentTenants.newMap();
 
     /**
      * A distributor.

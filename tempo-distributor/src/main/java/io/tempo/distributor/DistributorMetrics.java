@@ -4,13 +4,13 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.model.TenantId;
 
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Map;
 
 /** The distributor's counters, under the names that Tempo's dashboards use. */
 final class DistributorMetrics {
 
     private final MeterRegistry registry;
-    private final ConcurrentHashMap<TenantId, PerTenant> tenants = new ConcurrentHashMap<>();
+    private final Map<TenantId, PerTenant> tenants = RecentTenants.newMap();
     private final Counter[] accepted = new Counter[Transport.values().length];
     private final Counter[] refused = new Counter[Transport.values().length];
 

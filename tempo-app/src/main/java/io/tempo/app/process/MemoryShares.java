@@ -28,6 +28,11 @@ record MemoryShares(
         long generatorInputBytes,
         long tableBytes) {
 
+    /** Tenants that get meters of their own: up to 70 each, which take about 40 kB. */
+    static int labelledTenants(long heap) {
+        return Math.clamp(heap >> 20, 100, Integer.MAX_VALUE);
+    }
+
     static MemoryShares of(Target target, long heap) {
         return switch (target) {
             case ALL ->
@@ -38,7 +43,7 @@ record MemoryShares(
                             heap / 32,
                             heap / 8,
                             heap / 8,
-                            heap / 16,
+                            heap / 8,
                             heap / 32,
                             heap * 5 / 8);
             case DISTRIBUTOR -> new MemoryShares(heap / 4, 0, 0, 0, 0, 0, 0, 0, 0);

@@ -78,6 +78,8 @@ final class Shell implements AutoCloseable {
     }
 
     private void bindMetrics() {
+        int labelled = MemoryShares.labelledTenants(Runtime.getRuntime().maxMemory());
+        metrics.config().meterFilter(new TenantLabelLimit(labelled));
         new JvmMemoryMetrics().bindTo(metrics);
         new JvmThreadMetrics().bindTo(metrics);
         new ProcessorMetrics().bindTo(metrics);

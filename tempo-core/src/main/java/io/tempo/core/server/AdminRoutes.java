@@ -69,7 +69,7 @@ public final class AdminRoutes {
      */
     public void register(ServerBuilder server, String apiPrefix) {
         server.service("/ready", Access.OPEN.apply((ctx, req) -> ready()));
-        server.route().get("/metrics").build(Access.METRICS.apply((ctx, req) -> metrics()));
+        server.route().get("/metrics").build(Access.METRICS.apply(blocking(ctx -> metrics())));
         server.route()
                 .get("/status/version")
                 .build(Access.OPEN.apply((ctx, req) -> statusPart(ctx, "version")));

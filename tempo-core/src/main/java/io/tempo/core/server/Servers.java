@@ -33,6 +33,10 @@ public final class Servers {
     /** For requests that are on their way while their client is told that the server stops. */
     private static final Duration DRAIN = Duration.ofMillis(100);
 
+    /** Of one port: a connection holds about 10 kB of heap, also while it is idle. */
+    private static final int MAX_CONNECTIONS =
+            Math.clamp(Runtime.getRuntime().maxMemory() >> 16, 1_000, Integer.MAX_VALUE);
+
     private Servers() {}
 
     /**
@@ -52,6 +56,7 @@ public final class Servers {
                 Server.builder()
                         // Never shown; finding the machine's name would load tables of Unicode.
                         .defaultHostname("localhost")
+                        .maxNumConnections(MAX_CONNECTIONS)
                         .bossGroupFactory(Servers::acceptor)
                         .gracefulShutdownTimeout(QUIET, atLeast(stopTime, QUIET))
                         .connectionDrainDuration(DRAIN)
