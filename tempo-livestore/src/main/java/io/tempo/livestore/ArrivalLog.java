@@ -15,11 +15,12 @@ import java.util.function.Predicate;
 final class ArrivalLog {
 
     private static final long KEPT_MILLIS = 60_000;
+    private static final int MIN_ENTRIES = 4;
 
     private final int most;
-    private long[] high = new long[64];
-    private long[] low = new long[64];
-    private long[] moments = new long[64];
+    private long[] high = new long[MIN_ENTRIES];
+    private long[] low = new long[MIN_ENTRIES];
+    private long[] moments = new long[MIN_ENTRIES];
     private int first;
     private int size;
 
@@ -46,6 +47,23 @@ final class ArrivalLog {
             completeFrom = moment;
         }
         watchedUntil = moment + KEPT_MILLIS;
+    }
+
+    /** Frees the entries if no view has been opened for a minute. */
+    void trim(long moment) {
+        if (moment > watchedUntil && moments.length > MIN_ENTRIES) {
+            high = new long[MIN_ENTRIES];
+            low = new long[MIN_ENTRIES];
+            moments = new long[MIN_ENTRIES];
+            first = 0;
+            size = 0;
+            completeFrom = Long.MAX_VALUE;
+        }
+    }
+
+    /** Heap bytes of the entries. */
+    long memoryBytes() {
+        return 24L * moments.length;
     }
 
     /** Notes the traces of a request. */

@@ -58,6 +58,16 @@ final class HeldBlocks {
         }
     }
 
+    /** How many blocks have files here, released ones included. */
+    int count() {
+        lock.lock();
+        try {
+            return held.size() + letGo.size();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Whether there is nothing, not even files to be deleted. */
     boolean isEmpty() {
         lock.lock();

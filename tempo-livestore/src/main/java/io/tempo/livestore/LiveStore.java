@@ -24,7 +24,9 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -58,8 +60,9 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     private final FinishedLogs finishedLogs;
     private final LiveTenants tenants;
     private final DiskGuard disk;
+    private final Capacity capacity;
 
-    private Recovery recovery;
+    private volatile Recovery recovery;
     private DirectoryLock directoryLock;
     private LocalBlocks blocks;
     private SegmentCompleter completer;
@@ -133,6 +136,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                                         tenant,
                                         finishedLogs));
         this.disk = new DiskGuard(seams.usableDiskBytes(), reserve);
+        this.capacity = new Capacity(context, tenants);
         context.metrics().watch(tasks, context.memory());
         if (seams.timers()) {
             timer =
@@ -163,9 +167,10 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     public synchronized void start() throws IOException {
         directoryLock = DirectoryLock.take("live_store.wal.path", settings.walPath());
         blocks = new LocalBlocks(settings, context.policy(), localObjects, columnCache());
-        completer = new SegmentCompleter(context, blocks, tasks, this::submitDue);
-        recovery = new Recovery(context, blocks, tenants, finishedLogs);
-        recovery.begin();
+        completer = new SegmentCompleter(context, blocks, tasks, this::completed);
+        Recovery started = new Recovery(context, blocks, tenants, finishedLogs);
+        started.begin();
+        recovery = started;
         running = true;
         if (timer != null) {
             schedule(this::sweep, settings.flushCheckPeriod());
@@ -174,6 +179,13 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             }
         }
         submitDue();
+    }
+
+    /** Why acknowledged spans may be missing from answers; empty if all are found. */
+    public Optional<String> unreadyReason() {
+        return recovery == null
+                ? Optional.of("the live-store is starting")
+                : recovery.unreadyReason();
     }
 
     private void schedule(Runnable task, Duration period) {
@@ -208,9 +220,10 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         LiveTenant live;
         LiveTenant.Pushed pushed;
         do {
-            live = tenants.get(tenant);
-            live.awaitWriters(LONGEST_DELAY);
             try {
+                tenants.find(tenant).ifPresent(known -> known.awaitWriters(LONGEST_DELAY));
+                capacity.check(tenant);
+                live = tenants.get(tenant);
                 pushed = live.push(batch, context.clock().millis());
             } catch (IngestBackpressureException e) {
                 makeRoom();
@@ -222,6 +235,9 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         } while (pushed == null);
         if (pushed.headCut()) {
             submitDue(live);
+        }
+        if (context.memory().areHeadsTooLarge()) {
+            tenants.cutLargestHeads(this::submitDue);
         }
         if (pushed.log() != null && settings.fsyncInterval().isZero()) {
             syncBeforeAcknowledging(live, pushed);
@@ -245,7 +261,9 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
 
     @Override
     public RecentView open(TenantId tenant) {
-        return tenants.open(tenant, block -> false);
+        // Asked first: a segment that is replayed in between is reported as missing, not lost.
+        List<String> missing = recovery == null ? List.of() : recovery.missing(tenant);
+        return tenants.open(tenant, block -> false, missing);
     }
 
     @Override
@@ -258,21 +276,35 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     /** Cuts what is due, retries what has failed, lets go of what is old. */
     void sweep() {
         Instant now = context.clock().instant();
+        tenants.sweep(now);
+        Instant oldest = oldestKept(now);
         for (LiveTenant tenant : tenants.all()) {
-            tenant.sweep(now);
-            letGoOld(tenant, now);
+            letGoOld(tenant, oldest, now);
             blocks.reclaim(tenant, now);
         }
         makeRoom();
         if (running) {
-            recovery.replayWaiting();
+            recovery.replayWaiting(this::submitDue);
         }
         submitDue();
         tenants.discardEmpty();
+        backend.ifPresent(to -> capacity.count(to.list()));
+        capacity.logRefusals();
     }
 
+    /** Cuts heads if memory is short and no block that is being written will free any. */
     private void makeRoom() {
-        tenants.makeRoom().ifPresent(this::submitDue);
+        if (context.memory().isNearlyFull() && tasks.pending() == 0) {
+            tenants.cutLargestHeads(this::submitDue);
+        }
+    }
+
+    /** A segment has become a block, and its memory is free for logs that wait to be replayed. */
+    private void completed(LiveTenant tenant) {
+        submitDue(tenant);
+        if (running) {
+            recovery.replayFreed(this::submitDue);
+        }
     }
 
     /** Queues all work that waits for no time to come. */
@@ -286,7 +318,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         if (backend.isPresent()) {
             for (LocalBlock block : tenant.blocks().all()) {
                 if (!tenant.blocks().isCopied(block) && block.retry.claim(now)) {
-                    tasks.submit(() -> copy(backend.get(), tenant, block));
+                    tasks.submit(block.isSmall(), () -> copy(backend.get(), tenant, block));
                 }
             }
         }
@@ -331,8 +363,22 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         return e instanceof IOException ? null : e;
     }
 
-    private void letGoOld(LiveTenant tenant, Instant now) {
+    /** Blocks that were completed before this are released; later if there are too many. */
+    private Instant oldestKept(Instant now) {
         Instant oldest = now.minus(settings.completeBlockTimeout());
+        List<Instant> completed = new ArrayList<>();
+        for (LiveTenant tenant : tenants.all()) {
+            tenant.blocks().all().forEach(block -> completed.add(block.completedAt));
+        }
+        int surplus = completed.size() - settings.maxLocalBlocks();
+        if (surplus <= 0 || backend.isEmpty()) {
+            return oldest;
+        }
+        Collections.sort(completed);
+        return Collections.max(List.of(oldest, completed.get(surplus)));
+    }
+
+    private void letGoOld(LiveTenant tenant, Instant oldest, Instant now) {
         for (LocalBlock block : tenant.blocks().all()) {
             boolean free = backend.isEmpty() || tenant.blocks().isCopied(block);
             if (!free || !block.completedAt.isBefore(oldest)) {
@@ -372,12 +418,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
      * a later process.
      */
     public Set<UUID> unstored(TenantId tenant) {
-        for (LiveTenant live : tenants.all()) {
-            if (live.id().equals(tenant)) {
-                return live.unstored();
-            }
-        }
-        return Set.of();
+        return tenants.find(tenant).map(LiveTenant::unstored).orElse(Set.of());
     }
 
     /** Whether all that was {@linkplain #unstored named} before is in stored blocks now. */

@@ -132,6 +132,26 @@ public record LiveStoreSettings(
                 rowGroupBytes);
     }
 
+    /** Memory for footers of local blocks, and as much again for their bloom filters. */
+    long localCacheBytes() {
+        return Math.max(1 << 20, memoryLimitBytes / 32);
+    }
+
+    /** Local blocks beyond this number are released as soon as they are in object storage. */
+    int maxLocalBlocks() {
+        return Math.clamp(memoryLimitBytes / 16 / LocalBlock.MEMORY_BYTES, 100, Integer.MAX_VALUE);
+    }
+
+    /** Tenants with recent data; each needs room for a small head. */
+    int maxTenants() {
+        return Math.clamp(memoryLimitBytes / (24 << 10), 100, Integer.MAX_VALUE);
+    }
+
+    /** Blocks in object storage that the block list has room for, at about 300 bytes each. */
+    long maxListedBlocks() {
+        return Math.max(1_000, memoryLimitBytes / (1 << 10));
+    }
+
     /**
      * Memory at which a head is cut, whatever its block would be: there must be room for the next.
      */

@@ -9,7 +9,6 @@ import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.livestore.Segment.CutReason;
@@ -44,6 +43,9 @@ final class LiveTenant {
     private static final Duration RETRY_SOON = Duration.ofSeconds(1);
     private static final Duration RETRY_LATER = Duration.ofSeconds(10);
 
+    /** Heap bytes of this object and its parts when they are empty, about. */
+    private static final int FIXED_BYTES = 1200;
+
     private final LiveContext context;
     private final TenantId id;
     private final LiveStoreMetrics.OfTenant metrics;
@@ -58,7 +60,7 @@ final class LiveTenant {
     private long lastMoment;
 
     /** Those that are open; each is told of the heads that are begun. */
-    private final Set<View> views = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<View> views = Collections.newSetFromMap(new IdentityHashMap<>(1));
 
     /** Null while there is nothing in it. */
     private Segment head;
@@ -70,7 +72,11 @@ final class LiveTenant {
     private int completions;
 
     private volatile long memoryBytes;
+    private volatile long headMemoryBytes;
     private volatile int liveTraces;
+
+    /** Heap bytes beside the segments, as counted in the memory account at the last sweep. */
+    private long overheadBytes;
 
     /** Whether this object is of no more use, and a new one must be asked for. */
     private boolean discarded;
@@ -107,12 +113,7 @@ final class LiveTenant {
 
     /** Of these, what the head has. */
     long headMemoryBytes() {
-        lock.lock();
-        try {
-            return head == null ? 0 : head.accountedBytes;
-        } finally {
-            lock.unlock();
-        }
+        return headMemoryBytes;
     }
 
     // ---- taking requests ----
@@ -242,14 +243,14 @@ final class LiveTenant {
         long most = context.settings().maxLiveTracesBytes();
         if (most > 0 && memoryBytes >= most) {
             throw new IngestBackpressureException(
-                    "tenant %s has %,d bytes of live traces, at most %,d are held"
+                    "tenant %s has %,d bytes of live traces; the limit is %,d (live_store.max_live_traces_bytes)"
                             .formatted(id, memoryBytes, most),
                     RETRY_SOON);
         }
         if (context.memory().isFull()) {
             throw new IngestBackpressureException(
-                    "%,d bytes of live traces are held, which is the most"
-                            .formatted(context.memory().used()),
+                    "the memory for live traces is full (%,d bytes). %s"
+                            .formatted(context.memory().used(), Capacity.heapAdvice()),
                     RETRY_SOON);
         }
     }
@@ -274,25 +275,43 @@ final class LiveTenant {
         segment.accountedBytes = now;
         memoryBytes += more;
         context.memory().add(more);
+        accountHead();
+    }
+
+    private void accountHead() {
+        long now = head == null ? 0 : head.accountedBytes;
+        context.memory().addToHeads(now - headMemoryBytes);
+        headMemoryBytes = now;
+    }
+
+    private void accountOverhead(long bytes) {
+        context.memory().addOverhead(bytes - overheadBytes);
+        overheadBytes = bytes;
     }
 
     private void release(Segment segment) {
         memoryBytes -= segment.accountedBytes;
         context.memory().add(-segment.accountedBytes);
         segment.accountedBytes = 0;
+        accountHead();
     }
 
     // ---- cutting ----
 
     /** Ends the lives of idle traces, and cuts the head if it is old. */
-    void sweep(Instant now) {
-        LiveStoreSettings settings = context.settings();
+    void sweep(Instant now, HeadAge age) {
         lock.lock();
         try {
             sweepTraces(now.toEpochMilli());
-            if (head != null && !now.isBefore(head.created.plus(settings.maxBlockDuration()))) {
+            if (head != null && age.isDue(head, now)) {
                 cutHead(CutReason.MAX_BLOCK_DURATION);
             }
+            arrivals.trim(moment());
+            accountOverhead(
+                    FIXED_BYTES
+                            + traces.memoryBytes()
+                            + arrivals.memoryBytes()
+                            + (long) LocalBlock.MEMORY_BYTES * blocks.count());
         } finally {
             lock.unlock();
         }
@@ -346,6 +365,7 @@ final class LiveTenant {
         head.cutAt = context.clock().instant();
         cut.add(head);
         head = null;
+        accountHead();
         context.metrics().cut(reason);
     }
 
@@ -391,12 +411,16 @@ final class LiveTenant {
         }
     }
 
-    /** Takes a segment that was replayed. */
-    void restore(Segment segment) {
+    /** Takes a replayed segment; false if this object was discarded in the meantime. */
+    boolean restore(Segment segment) {
         lock.lock();
         try {
+            if (discarded) {
+                return false;
+            }
             account(segment);
             cut.add(segment);
+            return true;
         } finally {
             lock.unlock();
         }
@@ -601,6 +625,7 @@ final class LiveTenant {
                             && blocks.isEmpty()
                             && traces.isEmpty();
             if (discarded) {
+                accountOverhead(0);
                 context.metrics().remove(this);
             }
             return discarded;
@@ -611,17 +636,13 @@ final class LiveTenant {
 
     // ---- queries ----
 
-    /** What there is now. */
-    RecentView open() {
-        return open(block -> false);
-    }
-
     /**
      * What there is now of other sections than those with these blocks.
      *
      * @param stored tells blocks whose sections are left out
+     * @param missing see {@link RecentView#missing}
      */
-    RecentView open(Predicate<UUID> stored) {
+    RecentView open(Predicate<UUID> stored, List<String> missing) {
         lock.lock();
         try {
             List<RecentPart> parts = new ArrayList<>();
@@ -635,7 +656,7 @@ final class LiveTenant {
             }
             List<LocalBlock> shown = blocks.show(stored);
             for (LocalBlock block : shown) {
-                parts.add(new BlockPart(block.reader, block.copiedAt != null));
+                parts.add(block.part());
             }
             long moment = moment();
             arrivals.watch(moment);
@@ -644,6 +665,7 @@ final class LiveTenant {
             View view =
                     new View(
                             parts,
+                            missing,
                             moment,
                             since -> arrivedSince(since, parts, completed),
                             closed -> close(closed, shown));

@@ -5,13 +5,18 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.recent.RecentView;
 import io.tempo.livestore.Segment.CutReason;
 
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -20,6 +25,8 @@ final class LiveTenants {
 
     private final LiveContext context;
     private final Map<TenantId, LiveTenant> tenants = new ConcurrentHashMap<>();
+
+    private final ReentrantLock cutting = new ReentrantLock();
 
     /** Where the next spans of a tenant come from. */
     private volatile Function<TenantId, SegmentLog.Source> logs;
@@ -37,6 +44,11 @@ final class LiveTenants {
         return tenants.computeIfAbsent(id, t -> new LiveTenant(context, t, logs.apply(t)));
     }
 
+    /** A tenant, if it has recent data. */
+    Optional<LiveTenant> find(TenantId id) {
+        return Optional.ofNullable(tenants.get(id));
+    }
+
     Collection<LiveTenant> all() {
         return tenants.values();
     }
@@ -51,25 +63,47 @@ final class LiveTenants {
         tenants.values().forEach(tenant -> tenant.begin(SectionLog.of(next, tenant.id())));
     }
 
-    /** See {@link LiveTenant#open(Predicate)}. */
-    RecentView open(TenantId id, Predicate<UUID> stored) {
+    /** See {@link LiveTenant#open}. */
+    RecentView open(TenantId id, Predicate<UUID> stored, List<String> missing) {
         long moment = context.clock().millis();
         LiveTenant tenant = tenants.get(id);
-        return tenant == null ? View.empty(moment) : tenant.open(stored);
+        return tenant == null ? View.empty(missing, moment) : tenant.open(stored, missing);
+    }
+
+    /** Ends idle traces and cuts old heads. */
+    void sweep(Instant now) {
+        HeadAge age = new HeadAge(context.settings().maxBlockDuration(), tenants.size());
+        tenants.values().forEach(tenant -> tenant.sweep(now, age));
     }
 
     /**
-     * Where memory is nearly used up, cuts the largest head: only what is cut becomes blocks.
+     * Cuts the largest heads, a 32nd of the memory together: only cut segments become blocks and
+     * free their memory. Does nothing while another thread does the same.
      *
-     * @return whose head was cut
+     * @param whenCut is called with each tenant whose head was cut
      */
-    Optional<LiveTenant> makeRoom() {
-        if (!context.memory().isNearlyFull()) {
-            return Optional.empty();
+    void cutLargestHeads(Consumer<LiveTenant> whenCut) {
+        if (!cutting.tryLock()) {
+            return;
         }
-        Optional<LiveTenant> largest = withLargestHead();
-        largest.ifPresent(tenant -> tenant.cut(CutReason.IMMEDIATE));
-        return largest;
+        try {
+            // Sizes are copied, because they change while they are sorted.
+            record Head(LiveTenant tenant, long bytes) {}
+            List<Head> heads = new ArrayList<>();
+            tenants.values().forEach(t -> heads.add(new Head(t, t.headMemoryBytes())));
+            heads.sort(Comparator.comparingLong(Head::bytes).reversed());
+            long wanted = context.memory().limit() / 32;
+            for (Head head : heads) {
+                if (wanted <= 0 || head.bytes == 0) {
+                    break;
+                }
+                wanted -= head.bytes;
+                head.tenant.cut(CutReason.IMMEDIATE);
+                whenCut.accept(head.tenant);
+            }
+        } finally {
+            cutting.unlock();
+        }
     }
 
     /** Whose head has the most bytes of memory; empty if there are no heads. */

@@ -1,8 +1,9 @@
 package io.tempo.livestore;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.block.BlockReader;
 import io.tempo.core.ingest.kafka.Section;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.time.Instant;
 import java.util.Optional;
@@ -14,7 +15,11 @@ import java.util.UUID;
  */
 final class LocalBlock {
 
-    final BlockReader reader;
+    /** Heap bytes of this object and its meta, about. The footer is in the store's cache. */
+    static final int MEMORY_BYTES = 512;
+
+    private final BlockStore store;
+    private final BlockMeta meta;
 
     /** When it was written. */
     final Instant completedAt;
@@ -38,26 +43,38 @@ final class LocalBlock {
     Instant letGoAt;
 
     /** A block that was made of a segment. */
-    LocalBlock(BlockReader reader, Instant completedAt, SegmentLog madeFrom) {
-        this.reader = reader;
+    LocalBlock(BlockStore store, BlockMeta meta, Instant completedAt, SegmentLog madeFrom) {
+        this.store = store;
+        this.meta = meta;
         this.completedAt = completedAt;
         this.storedBlock = madeFrom.storedBlock();
         this.section = madeFrom.section();
     }
 
     /** A block that an earlier process left. */
-    LocalBlock(BlockReader reader, Instant completedAt) {
-        this.reader = reader;
+    LocalBlock(BlockStore store, BlockMeta meta, Instant completedAt) {
+        this.store = store;
+        this.meta = meta;
         this.completedAt = completedAt;
-        this.storedBlock = reader.meta().blockId();
+        this.storedBlock = meta.blockId();
         this.section = Optional.empty();
     }
 
     BlockMeta meta() {
-        return reader.meta();
+        return meta;
+    }
+
+    /** The block as a view shows it. The caller holds the tenant's lock. */
+    BlockPart part() {
+        return new BlockPart(store, meta, copiedAt != null);
+    }
+
+    /** Whether copying it takes little more than the fixed cost of a block. */
+    boolean isSmall() {
+        return meta.size() < 256 << 10;
     }
 
     UUID blockId() {
-        return reader.meta().blockId();
+        return meta.blockId();
     }
 }

@@ -1,7 +1,6 @@
 package io.tempo.livestore;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSource;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockWriter;
@@ -44,9 +43,6 @@ final class LocalBlocks implements AutoCloseable {
     static final String FLUSHED = "flushed";
     static final String DELETED_META = "meta.deleted.json";
 
-    private static final long READER_CACHE_BYTES = 32 << 20;
-    private static final long BLOOM_CACHE_BYTES = 16 << 20;
-
     private final LiveStoreSettings settings;
     private final TenantPolicy policy;
     private final Path directory;
@@ -71,9 +67,8 @@ final class LocalBlocks implements AutoCloseable {
         this.policy = policy;
         this.directory = settings.walPath().resolve("blocks");
         this.damagedDirectory = settings.walPath().resolve("damaged");
-        this.store =
-                new BlockStore(
-                        stores.open(directory), READER_CACHE_BYTES, BLOOM_CACHE_BYTES, columns);
+        long cacheBytes = settings.localCacheBytes();
+        this.store = new BlockStore(stores.open(directory), cacheBytes, cacheBytes, columns);
     }
 
     /** What a folder below a tenant's is. */
@@ -109,7 +104,7 @@ final class LocalBlocks implements AutoCloseable {
             block.add(new SortedTraces(columns, layout));
             BlockMeta meta = block.finish();
             block.publish();
-            return new LocalBlock(store.open(meta), now, segment.log);
+            return new LocalBlock(store, meta, now, segment.log);
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             try {
                 delete(tenant, segment.blockId);
@@ -239,7 +234,7 @@ final class LocalBlocks implements AutoCloseable {
      */
     LocalBlock open(TenantId tenant, Found found) throws IOException {
         BlockMeta meta = store.meta(tenant, found.blockId());
-        BlockReader reader = store.open(meta);
+        store.open(meta); // checks the footer
         BlockSource source = store.source(meta);
         for (int shard = 0; shard < meta.bloomShardCount(); shard++) {
             String name = BlockStore.BLOOM_PREFIX + shard;
@@ -247,7 +242,7 @@ final class LocalBlocks implements AutoCloseable {
                 throw new IOException("block " + meta.blockId() + ": " + name + " is empty");
             }
         }
-        LocalBlock block = new LocalBlock(reader, found.finishedAt());
+        LocalBlock block = new LocalBlock(store, meta, found.finishedAt());
         block.copiedAt = found.flushedAt();
         return block;
     }

@@ -2,26 +2,53 @@ package io.tempo.livestore;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Heap bytes of all columns, and how many they may be. Thread-safe. */
+/** The heap that a live-store holds for its tenants, and its limit. Thread-safe. */
 final class MemoryAccount {
 
+    /** However small the limit is, so much overhead does not stop the store. */
+    private static final long MIN_OVERHEAD_LIMIT = 16 << 20;
+
     private final long limit;
-    private final AtomicLong used = new AtomicLong();
+    private final AtomicLong segments = new AtomicLong();
+    private final AtomicLong overhead = new AtomicLong();
+    private final AtomicLong heads = new AtomicLong();
 
     MemoryAccount(long limit) {
         this.limit = limit;
     }
 
+    /** Counts memory of segments, which is freed when they become blocks. */
     void add(long bytes) {
-        used.addAndGet(bytes);
+        segments.addAndGet(bytes);
     }
 
+    /** Counts memory that writing blocks does not free: local blocks, tables of live traces. */
+    void addOverhead(long bytes) {
+        overhead.addAndGet(bytes);
+    }
+
+    /** Notes how much of the used memory is in heads, which only a cut can free. */
+    void addToHeads(long bytes) {
+        heads.addAndGet(bytes);
+    }
+
+    /** Overhead counts up to half of the limit, so that a replay always has room to continue. */
     long used() {
-        return used.get();
+        return segments.get() + Math.min(overhead.get(), limit / 2);
     }
 
     boolean isFull() {
-        return used.get() >= limit;
+        return used() >= limit || overhead.get() >= Math.max(MIN_OVERHEAD_LIMIT, limit / 2);
+    }
+
+    /** Whether only the last eighth is left, which the largest tenants may not take. */
+    boolean isInReserve() {
+        return used() >= limit - limit / 8;
+    }
+
+    /** Whether heads leave too little room for the segments that are being written. */
+    boolean areHeadsTooLarge() {
+        return heads.get() > limit / 2;
     }
 
     /** Whether it is time to make room. */
@@ -31,7 +58,7 @@ final class MemoryAccount {
 
     /** Whether it would be with so many bytes more. */
     boolean isNearlyFullWith(long more) {
-        return used.get() + more >= limit - limit / 4;
+        return used() + more >= limit - limit / 4;
     }
 
     long limit() {

@@ -11,8 +11,13 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /**
  * Brings back what an earlier process left on the disk: its local blocks, and from their logs the
@@ -30,6 +35,15 @@ final class Recovery {
 
     /** Files of the log that had no room in memory at start, oldest first. */
     private final Deque<Replay.LogFile> waitingLogs = new ArrayDeque<>();
+
+    /** How many of these each tenant has. Read without the lock, which a replay holds for long. */
+    private final Map<TenantId, Integer> waitingByTenant = new ConcurrentHashMap<>();
+
+    /** Whether the last attempt met a file that could not be read. */
+    private volatile boolean failed;
+
+    private int replayedFiles;
+    private long replayedSpans;
 
     /**
      * @throws IOException naming the directory of the logs, if it cannot be read
@@ -50,10 +64,12 @@ final class Recovery {
         for (Replay.LogFile log : replay.files()) {
             if (!finished.contains(log.blockId())) {
                 waitingLogs.add(log);
+                waitingByTenant.merge(log.tenant(), 1, Integer::sum);
                 finishedLogs.awaitReplay(log.blockId());
             }
         }
-        replayWaiting();
+        replayWaiting(tenant -> {});
+        unreadyReason().ifPresent(reason -> LOG.warn("Not ready: {}", reason));
         for (Replay.LogFile log : replay.files()) {
             if (finished.contains(log.blockId())) {
                 finishedLogs.delete(tenants.get(log.tenant()), log.path(), log.carriedFrom());
@@ -117,36 +133,73 @@ final class Recovery {
     }
 
     /** Whether no log waits any more. */
-    synchronized boolean isComplete() {
-        return waitingLogs.isEmpty();
+    boolean isComplete() {
+        return waitingByTenant.isEmpty();
     }
 
-    /** Makes segments of the logs that wait, as long as memory lasts. */
-    synchronized void replayWaiting() {
-        while (!waitingLogs.isEmpty() && !context.memory().isNearlyFull()) {
+    /** Why not all acknowledged spans are found yet; empty if they are. */
+    Optional<String> unreadyReason() {
+        int files = waitingByTenant.values().stream().mapToInt(Integer::intValue).sum();
+        return files == 0 ? Optional.empty() : Optional.of(waiting(files));
+    }
+
+    /** Why spans of a tenant are missing from its views; empty if none are. */
+    List<String> missing(TenantId tenant) {
+        Integer files = waitingByTenant.get(tenant);
+        return files == null ? List.of() : List.of("recent data: " + waiting(files));
+    }
+
+    private static String waiting(int files) {
+        return "%,d files of the write-ahead log have not been replayed yet".formatted(files);
+    }
+
+    /** As {@link #replayWaiting}, when memory was freed; an unreadable file waits for the sweep. */
+    void replayFreed(Consumer<LiveTenant> whenReplayed) {
+        if (!isComplete() && !failed) {
+            replayWaiting(whenReplayed);
+        }
+    }
+
+    /**
+     * Makes segments of the logs that wait, as long as memory lasts.
+     *
+     * @param whenReplayed is called with the tenant of each new segment
+     */
+    synchronized void replayWaiting(Consumer<LiveTenant> whenReplayed) {
+        failed = false;
+        for (int left = waitingLogs.size(); left > 0 && !context.memory().isNearlyFull(); left--) {
             Replay.LogFile log = waitingLogs.getFirst();
-            LiveTenant tenant = tenants.get(log.tenant());
             try {
-                Segment segment = replay.read(log);
-                if (log.lossy()) {
-                    Replay.keepDamaged(log);
-                }
+                LiveTenant tenant = replay(log);
                 waitingLogs.removeFirst();
-                tenant.restore(segment);
-                finishedLogs.replayed(segment.blockId);
-                LOG.info(
-                        "{} spans of tenant {} were read from {}",
-                        segment.columns().spanCount,
-                        tenant.id(),
-                        log.path());
+                waitingByTenant.compute(log.tenant(), (_, files) -> files == 1 ? null : files - 1);
+                whenReplayed.accept(tenant);
             } catch (IOException e) {
-                LOG.error("{} cannot be read, trying again later: {}", log.path(), e.getMessage());
+                LOG.error("Cannot read {}, will retry: {}", log.path(), e.getMessage());
                 waitingLogs.addLast(waitingLogs.removeFirst());
-                return;
+                failed = true;
+            }
+            if (waitingLogs.isEmpty()) {
+                LOG.info(
+                        "Replayed {} spans from {} files of the write-ahead log",
+                        replayedSpans,
+                        replayedFiles);
             }
         }
-        if (!waitingLogs.isEmpty()) {
-            LOG.warn("{} files of the log wait for memory to be read", waitingLogs.size());
+    }
+
+    private LiveTenant replay(Replay.LogFile log) throws IOException {
+        Segment segment = replay.read(log);
+        if (log.lossy()) {
+            Replay.keepDamaged(log);
         }
+        LiveTenant tenant;
+        do {
+            tenant = tenants.get(log.tenant());
+        } while (!tenant.restore(segment));
+        finishedLogs.replayed(segment.blockId);
+        replayedFiles++;
+        replayedSpans += segment.columns().spanCount;
+        return tenant;
     }
 }

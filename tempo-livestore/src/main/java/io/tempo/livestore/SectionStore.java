@@ -10,6 +10,7 @@ import io.tempo.livestore.Segment.CutReason;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -128,7 +129,7 @@ public final class SectionStore implements AutoCloseable {
      * @return empty if the store was closed: then it has nothing any more, which is not an answer
      */
     public Optional<RecentView> open(TenantId tenant, Predicate<UUID> stored) {
-        RecentView view = tenants.open(tenant, stored);
+        RecentView view = tenants.open(tenant, stored, List.of());
         // Asked afterwards: what was there before the store was closed is all in the view.
         if (closed) {
             view.close();
@@ -157,8 +158,8 @@ public final class SectionStore implements AutoCloseable {
 
     void sweep() {
         Instant now = context.clock().instant();
+        tenants.sweep(now);
         for (LiveTenant tenant : tenants.all()) {
-            tenant.sweep(now);
             blocks.reclaim(tenant, now);
         }
         submitDue();

@@ -35,6 +35,12 @@ final class Segment {
         }
     }
 
+    /** With fewer bytes of requests, the fixed cost of a block is much of its size. */
+    private static final long SMALL_WIRE_BYTES = 1 << 20;
+
+    /** Heap bytes of this object, its log and its appender, about. */
+    private static final int FIXED_BYTES = 3000;
+
     final UUID blockId;
     final Instant created;
 
@@ -134,9 +140,14 @@ final class Segment {
         return columns.spanCount == carriedSpans;
     }
 
-    /** Heap bytes of the columns. */
+    /** Heap bytes held, about. */
     long memoryBytes() {
-        return builder.memoryBytes();
+        return FIXED_BYTES + builder.memoryBytes();
+    }
+
+    /** Whether it has so few spans that a block of them is mostly overhead. */
+    boolean isSmall() {
+        return wireBytes < SMALL_WIRE_BYTES;
     }
 
     /** How much of the columns is in use. */

@@ -58,7 +58,7 @@ final class SegmentCompleter {
         Instant now = context.clock().instant();
         for (Segment segment : tenant.cutSegments()) {
             if (segment.retry.claim(now)) {
-                tasks.submit(() -> run(tenant, segment));
+                tasks.submit(segment.isSmall(), () -> run(tenant, segment));
             }
         }
     }

@@ -6,17 +6,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** A few threads that write and copy blocks, and whether they have anything to do. */
+/**
+ * A few threads that write and copy blocks. Small and large blocks take turns, so that thousands of
+ * quiet tenants do not delay a busy one until its memory is full. Thread-safe.
+ */
 final class TaskQueue {
 
     private static final Logger LOG = LoggerFactory.getLogger(TaskQueue.class);
 
     private final ExecutorService threads;
+    private final Deque<Runnable> small = new ArrayDeque<>();
+    private final Deque<Runnable> large = new ArrayDeque<>();
+    private boolean smallIsNext;
     private int pending;
 
     TaskQueue(int concurrency) {
@@ -27,15 +35,22 @@ final class TaskQueue {
     }
 
     /** Runs a task soon; not at all if the queue was closed. */
-    void submit(Runnable task) {
+    void submit(boolean isSmall, Runnable task) {
         synchronized (this) {
+            (isSmall ? small : large).add(task);
             pending++;
         }
         try {
-            threads.execute(() -> run(task));
+            threads.execute(() -> run(next()));
         } catch (RejectedExecutionException closed) {
             done();
         }
+    }
+
+    private synchronized Runnable next() {
+        boolean takeSmall = large.isEmpty() || smallIsNext && !small.isEmpty();
+        smallIsNext = !takeSmall;
+        return (takeSmall ? small : large).remove();
     }
 
     private void run(Runnable task) {

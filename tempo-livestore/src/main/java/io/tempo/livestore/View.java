@@ -16,6 +16,7 @@ import java.util.function.LongFunction;
 final class View implements RecentView {
 
     private final List<RecentPart> parts;
+    private final List<String> missing;
     private final Set<UUID> blockIds = ConcurrentHashMap.newKeySet();
     private final long moment;
     private final LongFunction<Arrivals> arrivals;
@@ -28,10 +29,12 @@ final class View implements RecentView {
      */
     View(
             List<RecentPart> parts,
+            List<String> missing,
             long moment,
             LongFunction<Arrivals> arrivals,
             Consumer<View> release) {
         this.parts = List.copyOf(parts);
+        this.missing = missing;
         this.moment = moment;
         this.arrivals = arrivals;
         this.release = new AtomicReference<>(release);
@@ -40,9 +43,9 @@ final class View implements RecentView {
         }
     }
 
-    static View empty(long moment) {
+    static View empty(List<String> missing, long moment) {
         Arrivals none = new Arrivals(List.of(), id -> false);
-        return new View(List.of(), moment, since -> none, view -> {});
+        return new View(List.of(), missing, moment, since -> none, view -> {});
     }
 
     /** A block is begun, to which traces of the parts may be carried over. */
@@ -58,6 +61,11 @@ final class View implements RecentView {
     @Override
     public List<RecentPart> parts() {
         return parts;
+    }
+
+    @Override
+    public List<String> missing() {
+        return missing;
     }
 
     @Override

@@ -24,7 +24,11 @@
  *       and S becomes a block only when N's log has been forced to the disk.
  * </ul>
  *
- * <p>Unlike the reference's, a live store here searches what was received a moment ago, takes no
+ * <p>Memory: {@code MemoryAccount} counts segments and all else that grows with tenants or local
+ * blocks; {@code Capacity} refuses what has no room; {@code HeadSize} and {@code HeadAge} decide
+ * when a head is cut.
+ *
+ * <p>Unlike Tempo's, a live store here searches what was received a moment ago, takes no
  * time to replay what was flushed to the log, and refuses (retryably) instead of blocking when its
  * memory or disk is full. {@code max_block_bytes} is compared with an estimate of the finished
  * block's size; {@code max_live_traces_bytes} with the memory of all columns of a tenant.

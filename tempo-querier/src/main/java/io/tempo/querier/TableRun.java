@@ -75,7 +75,7 @@ final class TableRun {
         switch (part) {
             case LivePart live -> visit(live::table);
             case BlockPart block ->
-                    visit(new Scope.LocalBlock(block, 0, block.reader().rowGroupCount()));
+                    visit(new Scope.LocalBlock(block, 0, block.rowGroupCount()));
         }
     }
 

@@ -64,7 +64,7 @@ final class TraceRun {
     void visit(RecentPart part) {
         switch (part) {
             case LivePart live -> look((id, wanted) -> find(live, id, wanted));
-            case BlockPart block -> look((id, wanted) -> find(block.reader(), id, wanted));
+            case BlockPart block -> visit(block.store(), block.meta());
         }
     }
 

@@ -66,7 +66,7 @@ final class AllInOne implements Composition {
                         Runtime.getRuntime().availableProcessors()));
         shell.serving("job-queue", queue);
         FrontendApi.add(shell, new RecentSource.InProcess(liveStore), blocks, queue, metrics);
-        shell.intake("live-store", liveStore);
+        shell.intake("live-store", liveStore, liveStore::unreadyReason);
         SpanSink sink = GeneratorPart.tap(shell, liveStore);
         liveStore.start();
         scheduler = BlockCare.scheduler(shell, store, blocks, poller, new LiveSpans(liveStore));

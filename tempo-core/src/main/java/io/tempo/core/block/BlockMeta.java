@@ -2,6 +2,8 @@ package io.tempo.core.block;
 
 import static java.util.Objects.requireNonNull;
 
+import com.github.benmanes.caffeine.cache.Interner;
+
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
@@ -45,13 +47,18 @@ public record BlockMeta(
     /** The time that stands for "none": the first of January of the year 1. */
     public static final Instant ZERO_TIME = Instant.parse("0001-01-01T00:00:00Z");
 
+    // Block lists hold hundreds of thousands of metas. Without sharing, a parsed list of dedicated
+    // columns would take ten times the memory of the rest.
+    private static final Interner<List<DedicatedColumn>> COLUMNS = Interner.newWeakInterner();
+    private static final Interner<String> NAMES = Interner.newWeakInterner();
+
     public BlockMeta {
-        requireNonNull(format, "format");
+        format = NAMES.intern(requireNonNull(format, "format"));
         requireNonNull(blockId, "blockId");
-        requireNonNull(tenantId, "tenantId");
+        tenantId = NAMES.intern(requireNonNull(tenantId, "tenantId"));
         requireNonNull(startTime, "startTime");
         requireNonNull(endTime, "endTime");
-        dedicatedColumns = List.copyOf(dedicatedColumns);
+        dedicatedColumns = COLUMNS.intern(List.copyOf(dedicatedColumns));
         replaces = List.copyOf(replaces);
     }
 

@@ -10,8 +10,8 @@ package io.tempo.core.columns;
  */
 public record ColumnSizes(int spans, int attributes, int strings, int stringBytes) {
 
-    /** Room for an ordinary trace. */
-    public static final ColumnSizes SMALL = new ColumnSizes(64, 512, 256, 4096);
+    /** Room for a small trace. Thousands of quiet tenants each hold a builder of this size. */
+    public static final ColumnSizes SMALL = new ColumnSizes(16, 128, 64, 1024);
 
     static final long SPAN_BYTES = 86;
     static final long ATTRIBUTE_BYTES = 13;

@@ -24,29 +24,32 @@ public final class SpanColumnsBuilder {
         's', 'e', 'r', 'v', 'i', 'c', 'e', '.', 'n', 'a', 'm', 'e'
     };
 
+    /** Object headers and fields of the builder, its arrays and one view. */
+    private static final int FIXED_BYTES = 2500;
+
     final ByteDictionary dictionary;
     private final int serviceNameKey;
 
-    long[] elements = new long[16];
+    long[] elements = new long[2];
     int elementCount;
 
     int traceCount;
-    long[] traceIdHigh = new long[256];
-    long[] traceIdLow = new long[256];
-    private int[] traceTable = new int[1024];
+    long[] traceIdHigh = new long[8];
+    long[] traceIdLow = new long[8];
+    private int[] traceTable = new int[32];
 
-    private final ByteDictionary resourceBytes = new ByteDictionary(64);
-    private int[] resourceByBytes = new int[64];
-    final Attributes resourceAttributes = new Attributes(16);
-    int[] resourceDroppedAttributes = new int[16];
-    int[] resourceServiceName = new int[16];
+    private final ByteDictionary resourceBytes = new ByteDictionary(16);
+    private int[] resourceByBytes = new int[4];
+    final Attributes resourceAttributes = new Attributes(2);
+    int[] resourceDroppedAttributes = new int[2];
+    int[] resourceServiceName = new int[2];
 
-    private final ByteDictionary scopeBytes = new ByteDictionary(64);
-    private int[] scopeByBytes = new int[64];
-    final Attributes scopeAttributes = new Attributes(16);
-    int[] scopeName = new int[16];
-    int[] scopeVersion = new int[16];
-    int[] scopeDroppedAttributes = new int[16];
+    private final ByteDictionary scopeBytes = new ByteDictionary(16);
+    private int[] scopeByBytes = new int[4];
+    final Attributes scopeAttributes = new Attributes(2);
+    int[] scopeName = new int[2];
+    int[] scopeVersion = new int[2];
+    int[] scopeDroppedAttributes = new int[2];
 
     final Attributes spanAttributes;
     int[] spanTrace = {};
@@ -69,16 +72,16 @@ public final class SpanColumnsBuilder {
     int[] spanEventStart = {};
     int[] spanLinkStart = {};
 
-    final Attributes eventAttributes = new Attributes(16);
-    long[] eventTimeSinceStartNanos = new long[16];
-    int[] eventName = new int[16];
-    int[] eventDroppedAttributes = new int[16];
+    final Attributes eventAttributes = new Attributes(2);
+    long[] eventTimeSinceStartNanos = new long[2];
+    int[] eventName = new int[2];
+    int[] eventDroppedAttributes = new int[2];
 
-    final Attributes linkAttributes = new Attributes(16);
-    int[] linkTraceId = new int[16];
-    int[] linkSpanId = new int[16];
-    int[] linkTraceState = new int[16];
-    int[] linkDroppedAttributes = new int[16];
+    final Attributes linkAttributes = new Attributes(2);
+    int[] linkTraceId = new int[2];
+    int[] linkSpanId = new int[2];
+    int[] linkTraceState = new int[2];
+    int[] linkDroppedAttributes = new int[2];
 
     public SpanColumnsBuilder() {
         this(ColumnSizes.SMALL);
@@ -485,13 +488,17 @@ public final class SpanColumnsBuilder {
 
     /** Heap bytes held, about. */
     public long memoryBytes() {
-        return dictionary.memoryBytes()
+        return FIXED_BYTES
+                + dictionary.memoryBytes()
                 + resourceBytes.memoryBytes()
                 + scopeBytes.memoryBytes()
                 + 8L * elements.length
                 + 16L * traceIdHigh.length
                 + 4L * traceTable.length
                 + ColumnSizes.SPAN_BYTES * spanTrace.length
+                + 4L * (resourceByBytes.length + scopeByBytes.length)
+                + 8L * resourceServiceName.length
+                + 12L * scopeName.length
                 + 16L * eventName.length
                 + 16L * linkTraceId.length
                 + spanAttributes.memoryBytes()

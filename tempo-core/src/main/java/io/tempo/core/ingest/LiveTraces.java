@@ -24,6 +24,8 @@ public final class LiveTraces {
     /** Keeps clients from choosing trace ids that collide. */
     private static final long SEED = new SecureRandom().nextLong();
 
+    private static final int MIN_ENTRIES = 8;
+
     /** What is admitted of a request; valid until the next. */
     public static final class Admission {
         /** Spans that are not admitted, ascending; the first {@link #refused} count. */
@@ -80,22 +82,28 @@ public final class LiveTraces {
 
     private int count;
     private int live;
-    private long[] idHigh = new long[64];
-    private long[] idLow = new long[64];
-    private long[] bytes = new long[64];
-    private long[] firstMillis = new long[64];
-    private long[] lastMillis = new long[64];
-    private boolean[] isLive = new boolean[64];
-    private int[] table = new int[256];
+    private long[] idHigh = new long[MIN_ENTRIES];
+    private long[] idLow = new long[MIN_ENTRIES];
+    private long[] bytes = new long[MIN_ENTRIES];
+    private long[] firstMillis = new long[MIN_ENTRIES];
+    private long[] lastMillis = new long[MIN_ENTRIES];
+    private boolean[] isLive = new boolean[MIN_ENTRIES];
+    private int[] table = new int[MIN_ENTRIES * 4];
 
     /** Entry of each span of the request being admitted; -1 for none. */
-    private int[] entryOfSpan = new int[64];
+    private int[] entryOfSpan = new int[MIN_ENTRIES];
 
     private final Admission admission = new Admission();
 
     /** Traces that are live. */
     public int live() {
         return live;
+    }
+
+    /** Heap bytes of the arrays. */
+    public long memoryBytes() {
+        return 41L * idHigh.length
+                + 4L * (table.length + entryOfSpan.length + admission.refusedSpans.length);
     }
 
     /** Whether nothing at all is remembered. */
@@ -212,9 +220,9 @@ public final class LiveTraces {
             kept++;
         }
         count = kept;
-        int wanted = Math.max(256, Integer.highestOneBit(Math.max(1, count)) * 4);
+        int wanted = Integer.highestOneBit(Math.max(MIN_ENTRIES, count)) * 4;
         if (table.length > wanted * 4) {
-            resize(Math.max(64, count * 2));
+            resize(Math.max(MIN_ENTRIES, count * 2));
             table = new int[wanted];
         } else {
             Arrays.fill(table, 0);

@@ -88,6 +88,10 @@ public final class OtlpColumnAppender {
                 append(s);
             }
         }
+        // An appender can outlive its last request by minutes, and must not keep the body alive.
+        batch = null;
+        bytes = null;
+        attributes.begin(null);
     }
 
     /**

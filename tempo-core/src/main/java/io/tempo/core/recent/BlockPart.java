@@ -2,20 +2,32 @@ package io.tempo.core.recent;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
+import io.tempo.core.storage.blocks.BlockStore;
 
+import java.io.IOException;
 import java.util.UUID;
 
 /**
- * A finished block on the local disk.
+ * A finished block on the local disk, readable until the view is closed.
  *
- * @param reader valid until the view is closed
+ * @param store has the block's files, and caches its footer and bloom filter within a budget
  * @param copied whether the block had been copied to object storage, and this process' list of
  *     blocks knew it, when the view was opened
  */
-public record BlockPart(BlockReader reader, boolean copied) implements RecentPart {
+public record BlockPart(BlockStore store, BlockMeta meta, boolean copied) implements RecentPart {
 
-    public BlockMeta meta() {
-        return reader.meta();
+    /**
+     * Opens the block; reads its footer unless that is cached.
+     *
+     * @throws IOException naming the block, if it cannot be read or is damaged
+     */
+    public BlockReader reader() throws IOException {
+        return store.open(meta);
+    }
+
+    /** The number of row groups. It is exact, because a live-store wrote the meta. */
+    public int rowGroupCount() {
+        return meta.totalRecords();
     }
 
     @Override

@@ -36,6 +36,11 @@ public interface RecentView extends AutoCloseable {
     /** What there is, newest first. */
     List<RecentPart> parts();
 
+    /** Why acknowledged spans may be missing from the parts; empty if none are. */
+    default List<String> missing() {
+        return List.of();
+    }
+
     /**
      * When this was opened, in milliseconds of a clock that never goes back: what has arrived
      * before is here, what arrives later is of this moment or a later one.

@@ -1,7 +1,6 @@
 package io.tempo.livestore.wal;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -35,35 +34,10 @@ public interface WalFile extends AutoCloseable {
         }
     }
 
-    /**
-     * A file of the file system. It is not a channel on purpose: an interrupted thread would close
-     * that.
-     */
+    /** Creates a file of the file system, empty even if it existed. */
     static WalFile create(Path path) throws IOException {
-        RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw");
-        file.setLength(0);
-        return new WalFile() {
-            @Override
-            public void write(long position, byte[] bytes, int offset, int length)
-                    throws IOException {
-                file.seek(position);
-                file.write(bytes, offset, length);
-            }
-
-            @Override
-            public void truncate(long length) throws IOException {
-                file.setLength(length);
-            }
-
-            @Override
-            public void sync() throws IOException {
-                file.getFD().sync();
-            }
-
-            @Override
-            public void close() throws IOException {
-                file.close();
-            }
-        };
+        WalFile file = new DiskWalFile(path);
+        file.truncate(0);
+        return file;
     }
 }

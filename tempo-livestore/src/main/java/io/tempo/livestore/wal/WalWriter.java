@@ -17,6 +17,9 @@ import java.util.UUID;
  */
 public final class WalWriter implements AutoCloseable {
 
+    /** Copying a body of up to this size costs less than a second system call. */
+    private static final int COPIED_BODY_BYTES = 16 << 10;
+
     private final Path path;
     private final long marker;
     private final WalFile file;
@@ -91,18 +94,25 @@ public final class WalWriter implements AutoCloseable {
             byte type, byte[] details, byte[] body, int offset, int length, int bodyChecksum)
             throws IOException {
         byte[] head = WalFormat.recordHead(marker, type, details, length, bodyChecksum);
-        byte[] start = new byte[head.length + details.length];
+        int bodyAt = head.length + details.length;
+        boolean atOnce = length <= COPIED_BODY_BYTES;
+        byte[] start = new byte[atOnce ? bodyAt + length : bodyAt];
         System.arraycopy(head, 0, start, 0, head.length);
         System.arraycopy(details, 0, start, head.length, details.length);
+        if (atOnce) {
+            System.arraycopy(body, offset, start, bodyAt, length);
+        }
         long before = end;
         try {
             file.write(before, start, 0, start.length);
-            file.write(before + start.length, body, offset, length);
+            if (!atOnce) {
+                file.write(before + bodyAt, body, offset, length);
+            }
         } catch (IOException e) {
             forget(before);
             throw new IOException("cannot write " + path + ": " + e.getMessage(), e);
         }
-        end = before + start.length + length;
+        end = before + bodyAt + length;
         return end;
     }
 

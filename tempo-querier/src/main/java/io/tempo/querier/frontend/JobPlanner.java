@@ -100,7 +100,7 @@ final class JobPlanner {
                         add(
                                 tenant,
                                 block.meta(),
-                                block.reader().rowGroupCount(),
+                                block.rowGroupCount(),
                                 (from, to) -> new Scope.LocalBlock(block, from, to));
             }
         }

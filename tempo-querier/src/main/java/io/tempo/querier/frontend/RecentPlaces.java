@@ -53,7 +53,7 @@ record RecentPlaces(
                 blocks.add(meta);
             }
         }
-        return new RecentPlaces(parts, List.of(), blocks, List.of());
+        return new RecentPlaces(parts, List.of(), blocks, view.missing());
     }
 
     /**
