@@ -103,8 +103,11 @@ public final class AdminRoutes {
     }
 
     private static HttpService forOperators(Page page) {
-        return Access.OPERATOR.apply(
-                (ctx, req) -> HttpResponse.of(() -> page.serve(ctx), ctx.blockingTaskExecutor()));
+        return Access.OPERATOR.apply(blocking(page));
+    }
+
+    private static HttpService blocking(Page page) {
+        return (ctx, req) -> HttpResponse.of(() -> page.serve(ctx), ctx.blockingTaskExecutor());
     }
 
     private HttpResponse ready() {
@@ -114,7 +117,8 @@ public final class AdminRoutes {
                 : text(HttpStatus.SERVICE_UNAVAILABLE, reason.get());
     }
 
-    private HttpResponse metrics() {
+    /** One scrape at a time: with hundreds of tenants, each takes megabytes of heap. */
+    private synchronized HttpResponse metrics() {
         return HttpResponse.of(
                 HttpStatus.OK,
                 MediaType.parse("text/plain; version=0.0.4; charset=utf-8"),
