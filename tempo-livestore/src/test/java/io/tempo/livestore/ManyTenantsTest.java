@@ -104,7 +104,7 @@ final class ManyTenantsTest {
                     Path file = Files.readSymbolicLink(descriptor);
                     count += file.startsWith(wal) && file.toString().endsWith(".wal") ? 1 : 0;
                 } catch (IOException closedMeanwhile) {
-                    continue;
+                    // Other tests open and close files at the same time.
                 }
             }
         }
@@ -126,7 +126,7 @@ final class ManyTenantsTest {
 
     @Test
     void aTenantBeyondTheLimitIsRefusedWithTheSizeOfTheHeap() throws Exception {
-        kit.settings = kit.settings(1 << 20, 0, 200 * 24 << 10);
+        kit.settings = kit.settings(1 << 20, 0, 200 * 24 * 1024);
         kit.start();
         trickle(200);
         assertThatThrownBy(() -> push(TENANT, 1))
