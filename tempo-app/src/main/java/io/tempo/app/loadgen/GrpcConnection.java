@@ -13,6 +13,7 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.RequestHeaders;
 
 import io.tempo.app.loadgen.LoadGenerator.Answer;
+import io.tempo.core.load.LoadRequest;
 
 import java.io.IOException;
 import java.util.Arrays;
@@ -36,7 +37,6 @@ final class GrpcConnection implements LoadGenerator.Connection {
 
     private final ClientFactory factory = ClientFactory.builder().build();
     private final WebClient client;
-    private final RequestHeaders headers;
 
     GrpcConnection(LoadGenerator.Settings settings) {
         client =
@@ -44,30 +44,38 @@ final class GrpcConnection implements LoadGenerator.Connection {
                         .factory(factory)
                         .responseTimeoutMillis(60_000)
                         .build();
+    }
+
+    private static RequestHeaders headers(LoadRequest request) {
         var builder =
                 RequestHeaders.builder(
                                 HttpMethod.POST,
                                 "/opentelemetry.proto.collector.trace.v1.TraceService/Export")
                         .add("content-type", "application/grpc")
                         .add("te", "trailers");
-        if (settings.tenant() != null) {
-            builder.add("x-scope-orgid", settings.tenant());
+        if (request.tenant() != null) {
+            builder.add("x-scope-orgid", request.tenant());
         }
-        headers = builder.build();
+        if (request.isCompressed()) {
+            builder.add("grpc-encoding", "gzip");
+        }
+        return builder.build();
     }
 
     @Override
-    public Answer send(byte[] request) throws IOException {
-        byte[] frame = new byte[PREFIX + request.length];
-        frame[1] = (byte) (request.length >>> 24);
-        frame[2] = (byte) (request.length >>> 16);
-        frame[3] = (byte) (request.length >>> 8);
-        frame[4] = (byte) request.length;
-        System.arraycopy(request, 0, frame, PREFIX, request.length);
+    public Answer send(LoadRequest request) throws IOException {
+        byte[] message = request.body();
+        byte[] frame = new byte[PREFIX + message.length];
+        frame[0] = (byte) (request.isCompressed() ? 1 : 0);
+        frame[1] = (byte) (message.length >>> 24);
+        frame[2] = (byte) (message.length >>> 16);
+        frame[3] = (byte) (message.length >>> 8);
+        frame[4] = (byte) message.length;
+        System.arraycopy(message, 0, frame, PREFIX, message.length);
         AggregatedHttpResponse response;
         try {
             response =
-                    client.execute(HttpRequest.of(headers, HttpData.wrap(frame)))
+                    client.execute(HttpRequest.of(headers(request), HttpData.wrap(frame)))
                             .aggregate()
                             .join();
         } catch (CompletionException e) {

@@ -1,8 +1,10 @@
 package io.tempo.app.loadgen;
 
 import io.tempo.app.loadgen.LoadGenerator.Answer;
+import io.tempo.core.load.LoadRequest;
 
 import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -29,23 +31,28 @@ final class HttpConnection implements LoadGenerator.Connection {
         socket.connect(new InetSocketAddress(settings.host(), settings.port()), 10_000);
         socket.setSoTimeout(60_000);
         in = new BufferedInputStream(socket.getInputStream());
-        out = socket.getOutputStream();
+        out = new BufferedOutputStream(socket.getOutputStream(), 16 << 10);
         head =
                 "POST /v1/traces HTTP/1.1\r\nHost: "
                         + settings.host()
                         + ":"
                         + settings.port()
-                        + "\r\nContent-Type: application/x-protobuf\r\n"
-                        + (settings.tenant() == null
-                                ? ""
-                                : "X-Scope-OrgID: " + settings.tenant() + "\r\n")
-                        + "Content-Length: ";
+                        + "\r\nContent-Type: application/x-protobuf\r\n";
     }
 
     @Override
-    public Answer send(byte[] request) throws IOException {
-        out.write((head + request.length + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
-        out.write(request);
+    public Answer send(LoadRequest request) throws IOException {
+        String headers =
+                head
+                        + (request.tenant() == null
+                                ? ""
+                                : "X-Scope-OrgID: " + request.tenant() + "\r\n")
+                        + (request.isCompressed() ? "Content-Encoding: gzip\r\n" : "")
+                        + "Content-Length: "
+                        + request.body().length
+                        + "\r\n\r\n";
+        out.write(headers.getBytes(StandardCharsets.US_ASCII));
+        out.write(request.body());
         out.flush();
         String status = line();
         int length = 0;

@@ -1,6 +1,8 @@
 package io.tempo.app.loadgen;
 
 import io.tempo.core.load.LoadShape;
+import io.tempo.core.load.RequestSource;
+import io.tempo.core.load.Traffic;
 import io.tempo.core.model.TenantId;
 
 import picocli.CommandLine.Command;
@@ -45,10 +47,23 @@ public final class LoadGenCommand implements Callable<Integer> {
     private Protocol protocol;
 
     @Option(
+            names = "--shape",
+            defaultValue = "bulk",
+            description = {
+                "the kind of traffic (default: ${DEFAULT-VALUE})",
+                "bulk: whole traces in large requests",
+                "fleet: 300 pods, small gzip requests",
+                "genai: attributes of 2 to 100 kB",
+                "keys: 100,000 keys, ids in span names",
+                "long: 12 traces that never end",
+                "tenants: a trickle from many tenants"
+            })
+    private Traffic shape;
+
+    @Option(
             names = "--spans",
-            defaultValue = "1000000",
-            description = "how many spans to send, about (default: ${DEFAULT-VALUE})")
-    private long spans;
+            description = "how many spans to send, about (default: by shape; bulk: 1000000)")
+    private Long spans;
 
     @Option(
             names = "--rate",
@@ -57,11 +72,8 @@ public final class LoadGenCommand implements Callable<Integer> {
                     "spans a second; 0 is as fast as they are taken (default: ${DEFAULT-VALUE})")
     private double rate;
 
-    @Option(
-            names = "--connections",
-            defaultValue = "4",
-            description = "connections (default: ${DEFAULT-VALUE})")
-    private int connections;
+    @Option(names = "--connections", description = "connections (default: by shape; bulk: 4)")
+    private Integer connections;
 
     @Option(
             names = "--traces-per-request",
@@ -87,6 +99,14 @@ public final class LoadGenCommand implements Callable<Integer> {
     @Option(names = "--tenant", description = "value of X-Scope-OrgID (default: none)")
     private String tenant;
 
+    @Option(
+            names = "--tenants",
+            defaultValue = "" + Traffic.DEFAULT_TENANTS,
+            description =
+                    "tenants of the shape tenants, named <tenant>-<number> (default:"
+                            + " ${DEFAULT-VALUE})")
+    private int tenants;
+
     enum Protocol {
         http,
         grpc
@@ -94,6 +114,11 @@ public final class LoadGenCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        spans = spans == null ? shape.spans() : spans;
+        connections = connections == null ? shape.connections() : connections;
+        onlyWith(Traffic.BULK, "--traces-per-request");
+        onlyWith(Traffic.BULK, "--spans-per-trace");
+        onlyWith(Traffic.TENANTS, "--tenants");
         tracesPerRequest =
                 givenTracesPerRequest != null
                         ? givenTracesPerRequest
@@ -105,11 +130,11 @@ public final class LoadGenCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--connections takes 1 to 10000: got " + connections);
         }
-        if (spans < 1 || !(rate >= 0) || tracesPerRequest < 1 || spansPerTrace < 1) {
+        if (spans < 1 || !(rate >= 0) || tracesPerRequest < 1 || spansPerTrace < 1 || tenants < 1) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--spans, --traces-per-request and --spans-per-trace take positive numbers,"
-                            + " --rate 0 or more");
+                    "--spans, --traces-per-request, --spans-per-trace and --tenants take positive"
+                            + " numbers, --rate 0 or more");
         }
         checkMemory();
         checkTenant();
@@ -123,17 +148,33 @@ public final class LoadGenCommand implements Callable<Integer> {
                                 spans,
                                 rate,
                                 connections,
-                                tracesPerRequest,
-                                spansPerTrace,
-                                seed,
-                                tenant));
+                                shape,
+                                this::requests,
+                                tenant,
+                                tenants));
         LoadReport report = generator.run();
         spec.commandLine().getOut().println(report.text());
         return report.failures() == 0 ? 0 : 1;
     }
 
+    private RequestSource requests() {
+        return shape == Traffic.BULK
+                ? new LoadShape(seed, tracesPerRequest, spansPerTrace)
+                : shape.requests(seed);
+    }
+
+    private void onlyWith(Traffic needed, String option) {
+        if (shape != needed && spec.commandLine().getParseResult().hasMatchedOption(option)) {
+            throw new ParameterException(
+                    spec.commandLine(), option + " applies only to --shape=" + needed);
+        }
+    }
+
     /** Requests are made whole, one for each connection. */
     private void checkMemory() {
+        if (shape != Traffic.BULK) {
+            return;
+        }
         double needed = connections * LoadShape.memoryBytes(tracesPerRequest, spansPerTrace);
         long most = Runtime.getRuntime().maxMemory();
         if (needed > most) {
@@ -152,7 +193,7 @@ public final class LoadGenCommand implements Callable<Integer> {
     private void checkTenant() {
         if (tenant != null) {
             try {
-                TenantId.parse(tenant);
+                TenantId.parse(shape.tenant(tenant, tenants - 1, tenants));
             } catch (IllegalArgumentException e) {
                 throw new ParameterException(spec.commandLine(), "--tenant: " + e.getMessage());
             }

@@ -1,15 +1,18 @@
 package io.tempo.app.loadgen;
 
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceResponse;
-import io.tempo.core.load.LoadShape;
+import io.tempo.core.load.LoadRequest;
+import io.tempo.core.load.RequestSource;
+import io.tempo.core.load.Traffic;
 
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /**
- * Sends the requests of a {@link LoadShape}, one thread and one connection each for its share. A
+ * Sends the requests of a {@link RequestSource}, one thread and one connection each for its share. A
  * request that is refused for now is sent again after the pause that the server asks for, at most
  * {@link #MAX_TRIES} times.
  */
@@ -31,7 +34,8 @@ final class LoadGenerator {
      * What to send where.
      *
      * @param rate spans a second over all connections; 0 for no limit
-     * @param tenant value of X-Scope-OrgID, or null
+     * @param requests makes the source of each thread
+     * @param tenant see {@link Traffic#tenant}; null for none
      */
     record Settings(
             String host,
@@ -40,10 +44,10 @@ final class LoadGenerator {
             long spans,
             double rate,
             int connections,
-            int tracesPerRequest,
-            int spansPerTrace,
-            long seed,
-            String tenant) {}
+            Traffic shape,
+            Supplier<RequestSource> requests,
+            String tenant,
+            int tenants) {}
 
     /**
      * How the server answered: taken, or refused with what it said, and whether to try again after
@@ -63,7 +67,7 @@ final class LoadGenerator {
 
     /** A connection that sends encoded export requests. */
     interface Connection extends AutoCloseable {
-        Answer send(byte[] request) throws IOException;
+        Answer send(LoadRequest request) throws IOException;
 
         @Override
         void close();
@@ -100,20 +104,20 @@ final class LoadGenerator {
 
     /** Sends requests until enough are on their way; gives the time that each took. */
     private long[] send(long startNanos) {
-        LoadShape shape =
-                new LoadShape(
-                        settings.seed(), settings.tracesPerRequest(), settings.spansPerTrace());
+        Traffic shape = settings.shape();
+        RequestSource source = settings.requests().get();
         long[] latencies = new long[64];
         int count = 0;
         try (Connection connection =
                 settings.grpc() ? new GrpcConnection(settings) : new HttpConnection(settings)) {
             while (claimedSpans.get() < settings.spans()) {
-                long now = System.currentTimeMillis() * 1_000_000L;
-                byte[] request = shape.request(nextRequest.getAndIncrement(), now);
-                long before = claimedSpans.getAndAdd(shape.spanCount());
+                long number = nextRequest.getAndIncrement();
+                String tenant = shape.tenant(settings.tenant(), number, settings.tenants());
+                LoadRequest request = new LoadRequest(source, number, tenant, shape.isCompressed());
+                long before = claimedSpans.getAndAdd(request.spans());
                 pace(startNanos, before);
                 long sent = System.nanoTime();
-                if (sendUntilTaken(connection, request, shape.spanCount())) {
+                if (sendUntilTaken(connection, request)) {
                     if (count == latencies.length) {
                         latencies = Arrays.copyOf(latencies, count * 2);
                     }
@@ -138,17 +142,17 @@ final class LoadGenerator {
         }
     }
 
-    private boolean sendUntilTaken(Connection connection, byte[] request, int spanCount)
+    private boolean sendUntilTaken(Connection connection, LoadRequest request)
             throws InterruptedException, IOException {
         for (int tries = 1; ; tries++) {
             Answer answer = connection.send(request);
             if (answer.taken()) {
-                spans.addAndGet(spanCount - answer.rejectedSpans());
+                spans.addAndGet(request.spans() - answer.rejectedSpans());
                 if (answer.rejectedSpans() > 0) {
                     rejected.addAndGet(answer.rejectedSpans());
                     firstFailure.compareAndSet(null, answer.message());
                 }
-                bytes.addAndGet(request.length);
+                bytes.addAndGet(request.encodedBytes());
                 return true;
             }
             if (answer.retryAfterMillis() < 0 || tries == MAX_TRIES) {

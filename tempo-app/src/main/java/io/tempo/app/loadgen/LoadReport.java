@@ -7,7 +7,7 @@ import java.util.Locale;
  * What came of a run.
  *
  * @param spans spans in requests that were taken
- * @param bytes bytes of those requests
+ * @param bytes bytes of those requests, before compression
  * @param rejected spans that a partial success named as refused
  * @param retries requests sent again because the server asked for it
  * @param failures requests given up

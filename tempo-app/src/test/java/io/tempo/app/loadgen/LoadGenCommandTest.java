@@ -68,6 +68,8 @@ final class LoadGenCommandTest {
                 "--spans-per-trace=2000000000 | lower --connections, --traces-per-request",
                 "--traces-per-request=2000000000 | lower --connections, --traces-per-request",
                 "--rate=NaN | --rate 0 or more",
+                "--tenants=5 | --tenants applies only to --shape=tenants",
+                "--shape=round | fleet",
                 "--spans=0 | take positive numbers",
                 "--connections=0 | --connections takes 1 to 10000",
                 "--endpoint=localhost:70000 | --endpoint takes host:port",

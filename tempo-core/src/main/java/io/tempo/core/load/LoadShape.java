@@ -18,7 +18,7 @@ import java.util.Arrays;
  * the same bytes. Spans are copied from templates and patched, which takes well below a microsecond
  * each. Not thread-safe; make one for each thread.
  */
-public final class LoadShape {
+public final class LoadShape implements RequestSource {
 
     public static final int DEFAULT_TRACES_PER_REQUEST = 50;
     public static final int DEFAULT_SPANS_PER_TRACE = 20;
@@ -92,6 +92,7 @@ public final class LoadShape {
      * @param startNanos unix nanoseconds; all traces of the request begin within the second after
      *     it
      */
+    @Override
     public byte[] request(long number, long startNanos) {
         random = mix(seed) ^ mix(~number);
         Arrays.fill(size, 0);
@@ -102,7 +103,7 @@ public final class LoadShape {
         return assemble();
     }
 
-    /** Spans of the request that was made last. */
+    @Override
     public int spanCount() {
         return lastSpans;
     }
@@ -221,7 +222,7 @@ public final class LoadShape {
         return mix(random);
     }
 
-    private static long mix(long value) {
+    static long mix(long value) {
         long z = value;
         z = (z ^ z >>> 30) * 0xBF58476D1CE4E5B9L;
         z = (z ^ z >>> 27) * 0x94D049BB133111EBL;

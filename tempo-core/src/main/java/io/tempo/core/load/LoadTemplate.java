@@ -16,22 +16,22 @@ final class LoadTemplate {
 
     static final int USER_DIGITS = 7;
 
-    private static final String[] SERVICES = {
+    static final String[] SERVICES = {
         "web-frontend", "mobile-gateway", "partner-api", "auth", "accounts", "catalog", "search",
         "pricing", "cart", "checkout", "payment", "fraud-check", "inventory", "shipping",
         "notification", "recommendation", "reviews", "media", "ledger", "audit"
     };
     private static final String[] METHODS = {"GET", "POST", "PUT", "DELETE"};
-    private static final String[] OBJECTS = {
+    static final String[] OBJECTS = {
         "orders", "items", "customers", "sessions", "offers", "invoices", "documents", "events"
     };
     private static final String[] DATABASES = {"postgresql", "redis", "mongodb"};
 
-    private static final int SPAN_KIND_INTERNAL = 1;
-    private static final int SPAN_KIND_SERVER = 2;
-    private static final int SPAN_KIND_CLIENT = 3;
-    private static final int SPAN_KIND_PRODUCER = 4;
-    private static final int STATUS_CODE_ERROR = 2;
+    static final int SPAN_KIND_INTERNAL = 1;
+    static final int SPAN_KIND_SERVER = 2;
+    static final int SPAN_KIND_CLIENT = 3;
+    static final int SPAN_KIND_PRODUCER = 4;
+    static final int STATUS_CODE_ERROR = 2;
 
     final byte[] bytes;
     int traceId;
@@ -185,7 +185,7 @@ final class LoadTemplate {
     }
 
     /** Writes an attribute; gives where its text begins. */
-    private static int string(ProtoWriter out, int field, String key, String value) {
+    static int string(ProtoWriter out, int field, String key, String value) {
         byte[] text = utf8(value);
         int attribute = out.begin(field);
         out.bytes(1, utf8(key));
@@ -196,8 +196,8 @@ final class LoadTemplate {
         return out.size() - text.length;
     }
 
-    /** Writes an attribute of at least 128; gives where its number of two bytes begins. */
-    private static int integer(ProtoWriter out, int field, String key, int value) {
+    /** Writes an attribute; gives where its number begins if that has two bytes. */
+    static int integer(ProtoWriter out, int field, String key, int value) {
         int attribute = out.begin(field);
         out.bytes(1, utf8(key));
         int any = out.begin(2);
@@ -225,7 +225,7 @@ final class LoadTemplate {
         return -1;
     }
 
-    private static byte[] utf8(String text) {
+    static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 }
