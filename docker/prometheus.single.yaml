@@ -6,4 +6,5 @@ scrape_configs:
     static_configs: [{targets: ["tempo:3200"]}]
   - job_name: traces
     metrics_path: /generator/metrics
+    honor_labels: true    # keeps job and instance of the services
     static_configs: [{targets: ["tempo:3200"]}]

@@ -17,4 +17,5 @@ scrape_configs:
           - backend-worker:3200
   - job_name: traces
     metrics_path: /generator/metrics
+    honor_labels: true    # keeps job and instance of the services
     static_configs: [{targets: ["metrics-generator-0:3200"]}]

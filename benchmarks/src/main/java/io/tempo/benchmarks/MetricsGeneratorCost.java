@@ -129,7 +129,7 @@ public final class MetricsGeneratorCost {
         try (Overrides overrides = Overrides.of(config.overrides().defaults());
                 MetricsGenerator generator =
                         new MetricsGenerator(
-                                config.metricsGenerator(),
+                                config,
                                 overrides,
                                 Optional.empty(),
                                 Runtime.getRuntime().maxMemory() / 2,

@@ -1,5 +1,9 @@
 package io.tempo.metricsgen;
 
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.LoadingCache;
+
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.Limits;
@@ -10,6 +14,7 @@ import io.tempo.core.overrides.Overrides;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.StatusPage;
 import io.tempo.metricsgen.processor.ProcessorSettings;
+import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.RegistrySettings;
 import io.tempo.metricsgen.series.SampleSink;
 
@@ -49,7 +54,14 @@ public final class MetricsGenerator implements AutoCloseable {
     /** How long a tenant whose series have no sink waits for the next attempt. */
     private static final long RETRY_MILLIS = 60_000;
 
+    private static final long WARN_MILLIS = 5 * 60_000;
+
     private final MetricsGeneratorConfig config;
+    private final boolean multitenant;
+
+    /** By identity of the limits: most tenants have the defaults, and share one object. */
+    private final LoadingCache<Limits, TenantSettings> settings;
+
     private final Overrides overrides;
     private final Optional<Sinks> sinks;
     private final MemoryBudget memory;
@@ -63,13 +75,18 @@ public final class MetricsGenerator implements AutoCloseable {
     private final Thread ticker =
             Thread.ofPlatform().daemon().name("metrics-collector").unstarted(this::run);
     private long configuredMillis;
+    private long warnedMillis;
+
+    /** Spans of tenants that have no generator because the memory budget was used up. */
+    private final Counter refusedSpans;
+
     private final CountDownLatch closing = new CountDownLatch(1);
 
     /** Where series go. */
     public interface Sinks {
 
         /**
-         * Takes the series of a tenant; called once for each.
+         * Takes the series of a tenant; called again if the tenant returns after an idle time.
          *
          * @throws IOException saying why nobody takes them now
          */
@@ -83,13 +100,17 @@ public final class MetricsGenerator implements AutoCloseable {
      * @param memoryBytes for all series
      */
     public MetricsGenerator(
-            MetricsGeneratorConfig config,
+            Config config,
             Overrides overrides,
             Optional<Sinks> sinks,
             long memoryBytes,
             Clock clock,
             MeterRegistry meters) {
-        this.config = config;
+        this.config = config.metricsGenerator();
+        this.multitenant = config.multitenancyEnabled();
+        this.settings =
+                Caffeine.newBuilder().weakKeys().build(limits -> TenantSettings.of(config, limits));
+        this.refusedSpans = meters.counter("tempo_metrics_generator_spans_without_memory_total");
         this.overrides = overrides;
         this.sinks = sinks;
         this.memory = new MemoryBudget(memoryBytes);
@@ -113,11 +134,16 @@ public final class MetricsGenerator implements AutoCloseable {
 
     /** Whether metrics are made of the spans of a tenant. */
     public boolean isOn(TenantId tenant) {
-        return !limits(tenant).processors().isEmpty();
+        return !overrides.forTenant(tenant).metricsGenerator().processors().isEmpty();
     }
 
-    private Limits.MetricsGenerator limits(TenantId tenant) {
-        return overrides.forTenant(tenant).metricsGenerator();
+    /** Whether there may be several tenants. */
+    boolean isMultitenant() {
+        return multitenant;
+    }
+
+    private TenantSettings settings(TenantId tenant) {
+        return settings.get(overrides.forTenant(tenant));
     }
 
     /** Spans of no tenant that ended longer ago are in metrics. */
@@ -132,12 +158,17 @@ public final class MetricsGenerator implements AutoCloseable {
     }
 
     private Duration slack(Limits of) {
-        return TenantSettings.of(config, of.metricsGenerator()).slack();
+        return settings.get(of).slack();
     }
 
     /** Takes the spans of a request, which is not referred to afterwards. */
     public void add(TenantId tenant, SpanBatch batch) {
-        generator(tenant).ifPresent(generator -> generator.add(batch, clock.millis()));
+        Optional<TenantGenerator> generator = generator(tenant, batch.spanCount());
+        while (generator.isPresent() && !generator.get().add(batch, clock.millis())) {
+            // It was closed as idle just now.
+            tenants.remove(tenant, generator.get());
+            generator = generator(tenant, batch.spanCount());
+        }
     }
 
     /** Counts spans that nobody had the time to look at. Does not wait. */
@@ -148,10 +179,14 @@ public final class MetricsGenerator implements AutoCloseable {
         }
     }
 
-    private Optional<TenantGenerator> generator(TenantId tenant) {
+    private Optional<TenantGenerator> generator(TenantId tenant, int spans) {
         TenantGenerator known = tenants.get(tenant);
         if (known != null || !isOn(tenant) || closing.getCount() == 0) {
             return Optional.ofNullable(known);
+        }
+        if (memory.limit() - memory.used() < 2 * Registry.TENANT_BYTES) {
+            refusedSpans.increment(spans);
+            return Optional.empty();
         }
         long now = clock.millis();
         return failed.getOrDefault(tenant, Long.MIN_VALUE) > now
@@ -166,7 +201,10 @@ public final class MetricsGenerator implements AutoCloseable {
             try {
                 sink = Optional.of(sinks.get().of(tenant));
             } catch (IOException e) {
-                log.error("no metrics are made of the spans of {}: {}", tenant, e.getMessage());
+                log.error(
+                        "Cannot generate metrics for tenant {}, will retry: {}",
+                        tenant,
+                        e.getMessage());
                 failed.put(tenant, now + RETRY_MILLIS);
                 return null;
             }
@@ -179,7 +217,8 @@ public final class MetricsGenerator implements AutoCloseable {
                         sink,
                         new TenantMetrics(tenant, meters),
                         now);
-        generator.configure(TenantSettings.of(config, limits(tenant)));
+        generator.configure(settings(tenant));
+        failed.remove(tenant);
         return generator;
     }
 
@@ -192,7 +231,9 @@ public final class MetricsGenerator implements AutoCloseable {
         return new RegistrySettings(
                 labels,
                 config.registry().staleDuration().toMillis(),
-                config.registry().maxLabelValueLength());
+                config.registry().maxLabelNameLength(),
+                config.registry().maxLabelValueLength(),
+                multitenant);
     }
 
     // ---- time ----
@@ -213,16 +254,21 @@ public final class MetricsGenerator implements AutoCloseable {
         boolean configure = now - configuredMillis >= CONFIGURE_MILLIS;
         if (configure) {
             configuredMillis = now;
+            warnOfMemory(now);
         }
+        long idleSince = now - config.registry().staleDuration().toMillis();
         tenants.forEach(
                 (tenant, generator) -> {
                     try {
                         if (configure) {
-                            generator.configure(TenantSettings.of(config, limits(tenant)));
+                            generator.configure(settings(tenant));
                         }
                         generator.tick(now);
+                        if (configure && generator.closeIfIdle(idleSince, now)) {
+                            tenants.remove(tenant, generator);
+                        }
                     } catch (RuntimeException e) {
-                        log.error("the series of {} are not collected", tenant, e);
+                        log.error("Collection of the series of tenant {} failed", tenant, e);
                         meters.counter(
                                         "tempo_metrics_generator_registry_collections_failed_total",
                                         "tenant",
@@ -232,6 +278,30 @@ public final class MetricsGenerator implements AutoCloseable {
                                 .increment();
                     }
                 });
+    }
+
+    private void warnOfMemory(long now) {
+        if (now - warnedMillis < WARN_MILLIS) {
+            return;
+        }
+        List<TenantId> limited =
+                tenants.entrySet().stream()
+                        .filter(tenant -> tenant.getValue().isMemoryLimited())
+                        .map(Map.Entry::getKey)
+                        .toList();
+        if (!limited.isEmpty() || refusedSpans.count() > 0) {
+            warnedMillis = now;
+            log.warn(
+                    "The metrics-generator has reached its memory limit ({} of {} MiB used): {}"
+                        + " tenants {} have series in metric_overflow, and {} spans of new tenants"
+                        + " are in no metric. Raise the heap (-Xmx) or reduce the series; see"
+                        + " /status/generator",
+                    memory.used() >> 20,
+                    memory.limit() >> 20,
+                    limited.size(),
+                    limited.subList(0, Math.min(3, limited.size())),
+                    (long) refusedSpans.count());
+        }
     }
 
     // ---- what is known ----
@@ -261,7 +331,7 @@ public final class MetricsGenerator implements AutoCloseable {
                     List<TenantStatus> all = new ArrayList<>();
                     tenants.values().forEach(generator -> all.add(generator.status()));
                     all.sort(Comparator.comparing(status -> status.tenant().value()));
-                    return StatusText.of(all, memory);
+                    return GeneratorStatus.of(all, memory, (long) refusedSpans.count());
                 });
     }
 

@@ -5,6 +5,7 @@ import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.server.MemoryBudget;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,12 +13,14 @@ import org.slf4j.LoggerFactory;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Hands spans on to those who store them, and lets a {@link MetricsGenerator} of the same process
- * look at what was stored. Whoever sent them never waits for that: if too much is to be looked at,
- * spans are left out and counted.
+ * Forwards spans to the store, and queues them for a {@link MetricsGenerator} of the same process.
+ * Senders never wait for the generator: spans that do not fit into the queue are left out and
+ * counted.
  *
  * <p>Spans that a limit keeps out of a request that is stored are in the metrics all the same.
  * Thread-safe.
@@ -33,13 +36,14 @@ public final class SpanTap implements SpanSink, AutoCloseable {
 
     private final SpanSink store;
     private final MetricsGenerator generator;
-    private final long maxBytes;
+    private final MemoryBudget memory;
+    private final int shareRatio;
     private final Thread thread =
             Thread.ofPlatform().daemon().name("metrics-generator").unstarted(this::run);
 
     // Guarded by the queue.
     private final Deque<Stored> queue = new ArrayDeque<>();
-    private long bytes;
+    private final Map<TenantId, Long> queuedBytes = new HashMap<>();
     private boolean closed;
 
     private final AtomicLong warnedNanos = new AtomicLong(System.nanoTime() - WARN_NANOS);
@@ -49,12 +53,14 @@ public final class SpanTap implements SpanSink, AutoCloseable {
     /**
      * Starts to look at what is stored.
      *
-     * @param maxBytes that may wait to be looked at; one request may always
+     * @param maxBytes size of the queue, of which one of several tenants gets at most half. An
+     *     empty queue takes a request of any size
      */
     public SpanTap(SpanSink store, MetricsGenerator generator, long maxBytes) {
         this.store = store;
         this.generator = generator;
-        this.maxBytes = maxBytes;
+        this.memory = new MemoryBudget(maxBytes);
+        this.shareRatio = generator.isMultitenant() ? 1 : Integer.MAX_VALUE;
         thread.start();
     }
 
@@ -70,8 +76,11 @@ public final class SpanTap implements SpanSink, AutoCloseable {
     private void offer(TenantId tenant, SpanBatch batch) {
         long size = batch.body().length + (long) batch.spanCount() * BYTES_PER_SPAN;
         synchronized (queue) {
-            if (bytes == 0 || bytes + size <= maxBytes) {
-                bytes += size;
+            if (queuedBytes.isEmpty()) {
+                size = Math.min(size, memory.limit() / 2);
+            }
+            if (memory.tryAcquireShare(size, queuedBytes.getOrDefault(tenant, 0L), shareRatio)) {
+                queuedBytes.merge(tenant, size, Long::sum);
                 queue.add(new Stored(tenant, batch, size));
                 queue.notifyAll();
                 return;
@@ -82,8 +91,9 @@ public final class SpanTap implements SpanSink, AutoCloseable {
         long warned = warnedNanos.get();
         if (now - warned >= WARN_NANOS && warnedNanos.compareAndSet(warned, now)) {
             log.warn(
-                    "spans are missing in the metrics: there are more than this process has time"
-                            + " for; /status/generator has the count");
+                    "The metrics-generator cannot keep up, so spans of tenant {} are missing from"
+                            + " the metrics; /status/generator has the count",
+                    tenant);
         }
     }
 
@@ -93,10 +103,14 @@ public final class SpanTap implements SpanSink, AutoCloseable {
             try {
                 generator.add(next.tenant(), next.batch());
             } catch (RuntimeException e) {
-                log.error("spans of {} are not in the metrics", next.tenant(), e);
+                log.error("Generating metrics from spans of tenant {} failed", next.tenant(), e);
             }
             synchronized (queue) {
-                bytes -= next.bytes();
+                memory.release(next.bytes());
+                queuedBytes.merge(
+                        next.tenant(),
+                        -next.bytes(),
+                        (held, less) -> held + less == 0 ? null : held + less);
             }
             next = next();
         }

@@ -38,6 +38,8 @@ final class TenantGenerator {
 
     private final LongAdder leftOut = new LongAdder();
     private long collectedMillis;
+    private long receivedMillis;
+    private boolean closed;
 
     /**
      * @param sink takes the series, if anybody does
@@ -54,6 +56,7 @@ final class TenantGenerator {
         this.metrics = metrics;
         registry = new Registry(common, memory, nowMillis);
         collectedMillis = nowMillis;
+        receivedMillis = nowMillis;
     }
 
     /** Applies settings. Series go on as far as they are made as before. */
@@ -94,12 +97,14 @@ final class TenantGenerator {
         }
     }
 
-    /** Takes the spans of a request. */
-    synchronized void add(SpanBatch batch, long nowMillis) {
+    /** Takes the spans of a request; false if this generator has been closed. */
+    synchronized boolean add(SpanBatch batch, long nowMillis) {
+        receivedMillis = nowMillis;
         if (processors != null) {
             registry.now(nowMillis);
             processors.add(batch, settings.slack());
         }
+        return !closed;
     }
 
     /** Spans were not taken, since there were too many to look at. Does not wait. */
@@ -132,10 +137,43 @@ final class TenantGenerator {
         metrics.series(registry.counts(), registry.labelCounts());
     }
 
-    /** Hands over the series as they are; see {@link Registry#show}. */
-    synchronized void show(SampleSink to, boolean fromZero, long nowMillis) {
-        registry.now(nowMillis);
-        registry.show(to, fromZero);
+    /**
+     * Hands over the current series; see {@link Registry#scan}. The lock is not held while the sink
+     * is flushed, so a slow reader does not delay new spans.
+     */
+    void show(SampleSink to, boolean fromZero, long nowMillis) {
+        Registry.Scan scan;
+        synchronized (this) {
+            registry.now(nowMillis);
+            scan = registry.scan(to, fromZero);
+        }
+        try {
+            while (advance(scan)) {
+                to.flush();
+            }
+        } finally {
+            synchronized (this) {
+                scan.close();
+            }
+        }
+    }
+
+    private synchronized boolean advance(Registry.Scan scan) {
+        return scan.advance();
+    }
+
+    /** Whether series were refused because the tenant's share of the memory was used up. */
+    synchronized boolean isMemoryLimited() {
+        return registry.isMemoryLimited();
+    }
+
+    /** Closes the generator if it has no series and no span has arrived since a time. */
+    synchronized boolean closeIfIdle(long sinceMillis, long nowMillis) {
+        if (receivedMillis < sinceMillis && registry.isEmpty()) {
+            close(nowMillis);
+            metrics.close();
+        }
+        return closed;
     }
 
     synchronized TenantStatus status() {
@@ -163,5 +201,6 @@ final class TenantGenerator {
             collect();
         }
         registry.close();
+        closed = true;
     }
 }

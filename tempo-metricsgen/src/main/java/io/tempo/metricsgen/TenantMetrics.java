@@ -12,6 +12,7 @@ import io.tempo.metricsgen.processor.SpanCounts;
 import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.RegistryCounts;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,7 @@ final class TenantMetrics {
     private final List<Rising<SpanCounts>> ofSpans;
     private final List<Rising<RegistryCounts>> ofSeries;
     private final Map<String, Rising<Registry.LabelCounts>> ofLabels = new HashMap<>();
+    private final List<Gauge> gauges = new ArrayList<>();
     private final Counter leftOut;
     private final Counter updateFailed;
     private final Counter collections;
@@ -125,14 +127,24 @@ final class TenantMetrics {
         // A counter whose name does not end as those of counters do.
         gauge(GRAPHS + "dropped_spans", m -> m.droppedBefore + m.spans.edges().dropped());
         for (String name : ProcessorSettings.NAMES) {
-            Gauge.builder(PREFIX + "active_processors", this, m -> m.active.contains(name) ? 1 : 0)
-                    .tags(tenant.and("processor", name))
-                    .register(meters);
+            gauge(
+                    PREFIX + "active_processors",
+                    tenant.and("processor", name),
+                    m -> m.active.contains(name) ? 1 : 0);
         }
     }
 
     private void gauge(String name, ToDoubleFunction<TenantMetrics> value) {
-        Gauge.builder(name, this, value).tags(tenant).register(meters);
+        gauge(name, tenant, value);
+    }
+
+    private void gauge(String name, Tags tags, ToDoubleFunction<TenantMetrics> value) {
+        gauges.add(Gauge.builder(name, this, value).tags(tags).register(meters));
+    }
+
+    /** Removes the gauges, so that a later generator of the tenant can register its own. */
+    void close() {
+        gauges.forEach(meters::remove);
     }
 
     private <T> Rising<T> rising(String name, Iterable<Tag> tags, ToLongFunction<T> value) {
@@ -177,12 +189,10 @@ final class TenantMetrics {
 
     private Rising<Registry.LabelCounts> label(String name) {
         Tags tags = tenant.and("label_name", name);
-        Gauge.builder(
-                        REGISTRY + "label_cardinality_demand_estimate",
-                        this,
-                        m -> m.labels.containsKey(name) ? m.labels.get(name).wanted() : 0)
-                .tags(tags)
-                .register(meters);
+        gauge(
+                REGISTRY + "label_cardinality_demand_estimate",
+                tags,
+                m -> m.labels.containsKey(name) ? m.labels.get(name).wanted() : 0);
         return rising(REGISTRY + "label_values_limited_total", tags, Registry.LabelCounts::limited);
     }
 

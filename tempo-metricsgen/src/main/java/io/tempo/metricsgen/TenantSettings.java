@@ -1,5 +1,6 @@
 package io.tempo.metricsgen;
 
+import io.tempo.core.config.Config;
 import io.tempo.core.config.Limits;
 import io.tempo.core.config.MetricsGeneratorConfig;
 import io.tempo.metricsgen.processor.ProcessorSettings;
@@ -21,14 +22,20 @@ record TenantSettings(
         Duration collectionInterval,
         boolean collected) {
 
-    static TenantSettings of(MetricsGeneratorConfig config, Limits.MetricsGenerator limits) {
+    static TenantSettings of(Config all, Limits tenant) {
+        MetricsGeneratorConfig config = all.metricsGenerator();
+        Limits.MetricsGenerator limits = tenant.metricsGenerator();
+        int attributeBytes = tenant.ingestion().maxAttributeBytes();
         boolean entities = config.limiterType().equals("entity");
         return new TenantSettings(
                 ProcessorSettings.of(config, limits),
                 new RegistryLimits(
                         entities ? 0 : limits.maxActiveSeries(),
                         entities ? limits.maxActiveEntities() : 0,
-                        limits.maxCardinalityPerLabel()),
+                        limits.maxCardinalityPerLabel(),
+                        attributeBytes > 0
+                                ? attributeBytes
+                                : all.distributor().maxAttributeBytes()),
                 either(limits.ingestionTimeRangeSlack(), config.metricsIngestionTimeRangeSlack()),
                 either(limits.collectionInterval(), config.registry().collectionInterval()),
                 !limits.disableCollection());

@@ -15,7 +15,9 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.metricsgen.processor.SentSpans;
+import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.KeptSeries;
+import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.SampleSink;
 
 import org.junit.jupiter.api.AfterEach;
@@ -27,9 +29,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 
 class MetricsGeneratorTest {
@@ -53,6 +58,7 @@ class MetricsGeneratorTest {
         Config config =
                 ConfigLoader.fromYaml(
                         """
+                        multitenancy_enabled: true
                         overrides:
                           per_tenant_override_config: '%s'
                           per_tenant_override_period: 0s
@@ -65,7 +71,7 @@ class MetricsGeneratorTest {
         overrides = Overrides.start(config.overrides(), false);
         generator =
                 new MetricsGenerator(
-                        config.metricsGenerator(),
+                        config,
                         overrides,
                         Optional.of(tenant -> sinks.computeIfAbsent(tenant, t -> new KeptSeries())),
                         1 << 20,
@@ -188,6 +194,187 @@ class MetricsGeneratorTest {
         assertThat(series.moments.getFirst().values()).containsValue(0.0);
         assertThat(series.moments.get(1).values()).containsValue(1.0);
         assertThat(series.moments.stream().flatMap(moment -> moment.ended().stream())).hasSize(1);
+    }
+
+    private static final String ALL =
+            "overrides: {'*': {metrics_generator: {processors: [span-metrics, service-graphs]}}}";
+
+    private static SentSpans spansWithIds(int from, int to) {
+        SentSpans spans = new SentSpans().service("shop");
+        for (int i = from; i < to; i++) {
+            spans.span(SPAN_KIND_SERVER, i + 1, 0, "GET /orders/" + i, 1);
+        }
+        return spans;
+    }
+
+    @Test
+    void aTenantWithIdsInItsSpanNamesLeavesMemoryForLaterTenants() throws IOException {
+        start("", ALL);
+        for (int i = 0; i < 20_000; i += 100) {
+            generator.add(SHOP, spansWithIds(i, i + 100).batch());
+        }
+        generator.add(OTHER, spansWithIds(0, 100).batch());
+        tickAfter(15);
+
+        assertThat(sinks.get(SHOP).values(CALLS).keySet())
+                .anyMatch(series -> series.contains("metric_overflow"));
+        assertThat(sinks.get(SHOP).values(CALLS).values().stream().mapToDouble(v -> v).sum())
+                .isEqualTo(20_000);
+        assertThat(sinks.get(OTHER).values(CALLS).keySet())
+                .hasSize(100)
+                .noneMatch(series -> series.contains("metric_overflow"));
+    }
+
+    @Test
+    void tenantsBeyondTheBudgetAreRefusedAndIdleOnesGiveTheirMemoryBack() throws IOException {
+        start("", ALL);
+        for (int i = 0; i < 500; i++) {
+            generator.add(new TenantId("t" + i), request().batch());
+        }
+        assertThat(page().path("problem").asText())
+                .contains("no memory for another tenant", "-Xmx");
+        assertThat(page().path("memory_bytes").asLong()).isLessThanOrEqualTo(1 << 20);
+
+        tickAfter(15);
+        tickAfter(16 * 60);
+        assertThat(page().path("tenants")).isEmpty();
+        assertThat(page().path("memory_bytes").asLong()).isZero();
+
+        TenantId returning = new TenantId("t0");
+        generator.add(
+                returning,
+                new SentSpans()
+                        .at(clock.millis())
+                        .service("shop")
+                        .span(SPAN_KIND_SERVER, 1, 0, "GET /", 1)
+                        .batch());
+        tickAfter(15);
+        assertThat(sinks.get(returning).values(CALLS)).containsValue(1.0);
+        assertThat(
+                        meters.get("tempo_metrics_generator_registry_active_series")
+                                .tag("tenant", "t0")
+                                .gauge()
+                                .value())
+                .isPositive();
+    }
+
+    /**
+     * Spans arrive, and stale series are removed, while a reader is between two parts of a page.
+     */
+    @Test
+    void aSlowReaderGetsEachLastingSeriesOnce() throws IOException {
+        start("", "overrides: {shop: {metrics_generator: {processors: [span-metrics-count]}}}");
+        generator.add(SHOP, spansWithIds(0, 300).batch());
+        tickAfter(15);
+        List<String> shown = new ArrayList<>();
+        generator.show(
+                SHOP,
+                new KeptSeries() {
+                    private boolean waited;
+
+                    @Override
+                    public void sample(Labels labels, double value, Exemplar exemplar) {
+                        shown.add(labels.toString());
+                    }
+
+                    @Override
+                    public void flush() {
+                        if (!waited) {
+                            waited = true;
+                            clock.advance(Duration.ofMinutes(16));
+                            SentSpans odd = new SentSpans().at(clock.millis()).service("shop");
+                            for (int i = 1; i < 300; i += 2) {
+                                odd.span(SPAN_KIND_SERVER, i, 0, "GET /orders/" + i, 1);
+                            }
+                            CompletableFuture.runAsync(
+                                            () -> {
+                                                generator.add(SHOP, odd.batch());
+                                                generator.tick();
+                                            })
+                                    .join();
+                        }
+                    }
+                },
+                false);
+
+        assertThat(shown).doesNotHaveDuplicates().hasSizeLessThan(300);
+        assertThat(shown)
+                .filteredOn(series -> series.matches(".*orders/\\d*[13579]\".*"))
+                .hasSize(150);
+    }
+
+    @Test
+    void attributesCannotForgeTheTenantOrAnExternalLabel() throws IOException {
+        start(
+                "processor: {span_metrics: {dimensions: [tenant, zone], enable_target_info: true}}",
+                ALL);
+        for (String forged : List.of("bank", "till")) {
+            generator.add(
+                    SHOP,
+                    new SentSpans()
+                            .resource(
+                                    "service.name",
+                                    "shop",
+                                    "tenant",
+                                    forged,
+                                    "zone",
+                                    forged,
+                                    "job",
+                                    "nightly",
+                                    "span_name",
+                                    "x")
+                            .span(SPAN_KIND_SERVER, 1, 0, "GET /", 1)
+                            .batch());
+        }
+        tickAfter(15);
+
+        assertThat(sinks.get(SHOP).values(CALLS)).hasSize(1).containsValue(2.0);
+        assertThat(sinks.get(SHOP).values(CALLS).keySet())
+                .allMatch(series -> series.endsWith("tenant=\"shop\",zone=\"a\"}"));
+        assertThat(sinks.get(SHOP).values("traces_target_info"))
+                .containsOnlyKeys(
+                        "{__job=\"nightly\",__metrics_gen_instance=\"me\",__span_name=\"x\",job=\"shop\",tenant=\"shop\",zone=\"a\"}");
+    }
+
+    @Test
+    void labelsAreCutAsAttributesAreAndBucketsAreSorted() throws IOException {
+        String longName = "n".repeat(1030);
+        start(
+                "processor: {span_metrics: {dimensions: [user, total, %s], histogram_buckets: [2, 0.5, 2]}}"
+                        .formatted(longName),
+                "overrides: {shop: {ingestion: {max_attribute_bytes: 4}, metrics_generator:"
+                        + " {processors: [span-metrics]}}}");
+        generator.add(
+                SHOP,
+                new SentSpans()
+                        .resource(
+                                "service.name",
+                                "shop",
+                                "user",
+                                "abcdefg",
+                                "total",
+                                25000000.5,
+                                longName,
+                                "v")
+                        .span(SPAN_KIND_SERVER, 1, 0, "GET /basket", 1)
+                        .batch());
+        tickAfter(15);
+
+        assertThat(sinks.get(SHOP).values(CALLS).keySet())
+                .singleElement()
+                .asString()
+                .contains(
+                        "user=\"abcd\"",
+                        "total=\"25000000.5\"",
+                        "span_name=\"GET /basket\"",
+                        "," + "n".repeat(1024) + "=\"v\"");
+        Map<String, Double> buckets = new HashMap<>();
+        sinks.get(SHOP)
+                .values("traces_spanmetrics_latency_bucket")
+                .forEach(
+                        (series, count) ->
+                                buckets.put(series.replaceAll(".*le=\"(.*?)\".*", "$1"), count));
+        assertThat(buckets).isEqualTo(Map.of("0.5", 0.0, "2", 1.0, "+Inf", 1.0));
     }
 
     private JsonNode page() {

@@ -15,6 +15,8 @@ import io.tempo.core.testing.TestServers;
 import io.tempo.metricsgen.remotewrite.RemoteWrite;
 import io.tempo.metricsgen.remotewrite.TestRemoteWrite;
 import io.tempo.metricsgen.scrape.ScrapePage;
+import io.tempo.metricsgen.series.LabelMaker;
+import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.SampleSink;
 
 import org.junit.jupiter.api.AfterAll;
@@ -60,10 +62,17 @@ class PrometheusTest {
                                                 accepting(request.headers(), "text/plain"),
                                                 "traceID",
                                                 scraped.show(6)))
+                        .service(
+                                "/large",
+                                (context, request) ->
+                                        ScrapePage.answer(
+                                                request.headers(),
+                                                "traceID",
+                                                PrometheusTest::largeFamily))
                         .build();
         pages.start().join();
         StringBuilder yaml = new StringBuilder("scrape_configs:\n");
-        for (String job : new String[] {"protobuf", "openmetrics", "text"}) {
+        for (String job : new String[] {"protobuf", "openmetrics", "text", "large"}) {
             yaml.append(
                     """
                       - job_name: %1$s
@@ -76,6 +85,27 @@ class PrometheusTest {
         prometheus =
                 PrometheusServer.start(
                         Files.createDirectory(folder.resolve("prometheus")), yaml.toString());
+    }
+
+    /** Too large for one protobuf message. */
+    private static void largeFamily(SampleSink sink) {
+        LabelMaker labels = new LabelMaker();
+        sink.family("large_total", MetricType.COUNTER, "Calls");
+        for (int i = 0; i < 400; i++) {
+            sink.sample(labels.of("large_total", "k8s.pod", i + "x".repeat(2000)), 1, null);
+            sink.flush();
+        }
+        sink.end();
+    }
+
+    @Test
+    void scrapesAFamilyThatIsSentInParts() {
+        Eventually.passes(
+                "the large page is scraped",
+                () ->
+                        assertThat(prometheus.query("sum(large_total{k8s_pod!=''})"))
+                                .extracting(PrometheusServer.Sample::value)
+                                .containsExactly(400.0));
     }
 
     private static RequestHeaders accepting(RequestHeaders headers, String type) {

@@ -47,7 +47,7 @@ final class GeneratorPart {
         }
         MetricsGenerator generator =
                 new MetricsGenerator(
-                        config,
+                        shell.config(),
                         overrides,
                         sinks,
                         shell.memory().seriesBytes(),

@@ -2,6 +2,7 @@ package io.tempo.core.otlp;
 
 import io.tempo.core.model.ValueType;
 
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
@@ -131,7 +132,7 @@ public final class AttributeValue {
         if (value == Math.rint(value) && Math.abs(value) < 1e15) {
             return Long.toString((long) value);
         }
-        return Double.toString(value);
+        return BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
     }
 
     private void json(WireCursor value, StringBuilder out, boolean quoted) {

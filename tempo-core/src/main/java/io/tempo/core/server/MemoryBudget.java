@@ -38,7 +38,7 @@ public final class MemoryBudget {
      * @param held bytes that this holder has taken so far
      */
     public boolean tryAcquireShare(long bytes, long held, int ratio) {
-        return held + bytes <= ratio * (limit - used.get() - bytes) && tryAcquire(bytes);
+        return (held + bytes) / ratio <= limit - used.get() - bytes && tryAcquire(bytes);
     }
 
     /** Gives back {@code bytes} taken before. */

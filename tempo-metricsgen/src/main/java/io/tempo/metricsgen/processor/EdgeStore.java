@@ -1,6 +1,7 @@
 package io.tempo.metricsgen.processor;
 
 import io.tempo.core.model.SeededHash;
+import io.tempo.metricsgen.registry.Registry;
 
 import java.util.Arrays;
 
@@ -8,11 +9,15 @@ import java.util.Arrays;
  * Halves of edges that wait for the other half, in arrays, oldest first. The other half is found by
  * a trace and the id that the client's span has and the server's span names as its parent.
  *
- * <p>Its arrays grow with what waits, up to a limit.
+ * <p>Its arrays grow with what waits, up to a limit and as far as the memory budget allows.
  */
 final class EdgeStore {
 
     private static final int NONE = -1;
+    private static final int INITIAL = 8;
+
+    /** Heap bytes of an entry in all arrays, without its dimensions. */
+    private static final int ENTRY_BYTES = 94;
 
     /** What an entry is. */
     enum Half {
@@ -24,52 +29,58 @@ final class EdgeStore {
         FILTERED
     }
 
+    private final Registry registry;
+    private final int entryBytes;
     private final int most;
     private int size;
 
     /** First entry of a hash; entries of the same hash are chained by {@link #next}. */
-    private int[] heads = new int[64];
+    private int[] heads = new int[2 * INITIAL];
 
-    private int[] next = new int[32];
-    private int[] older = new int[32];
-    private int[] newer = new int[32];
+    private int[] next = new int[INITIAL];
+    private int[] older = new int[INITIAL];
+    private int[] newer = new int[INITIAL];
     private int oldest = NONE;
     private int newest = NONE;
     private int free = NONE;
     private int used;
 
-    long[] traceIdHigh = new long[32];
-    long[] traceIdLow = new long[32];
-    private long[] spanId = new long[32];
-    Half[] half = new Half[32];
+    long[] traceIdHigh = new long[INITIAL];
+    long[] traceIdLow = new long[INITIAL];
+    private long[] spanId = new long[INITIAL];
+    Half[] half = new Half[INITIAL];
 
     /** When an entry is given up; unix milliseconds. */
-    long[] expiresMillis = new long[32];
+    long[] expiresMillis = new long[INITIAL];
 
     /** Text of the service's name. */
-    int[] service = new int[32];
+    int[] service = new int[INITIAL];
 
     /** Text of the name that a peer attribute gives the other side; 0 if there is none. */
-    int[] peer = new int[32];
+    int[] peer = new int[INITIAL];
 
-    boolean[] failed = new boolean[32];
+    boolean[] failed = new boolean[INITIAL];
 
     /** Whether it is a producer or a consumer. */
-    boolean[] messaging = new boolean[32];
+    boolean[] messaging = new boolean[INITIAL];
 
-    double[] seconds = new double[32];
-    double[] multiplier = new double[32];
+    double[] seconds = new double[INITIAL];
+    double[] multiplier = new double[INITIAL];
 
     /** End of a client's span, or start of a server's; unix nanoseconds. */
-    long[] handoverNanos = new long[32];
+    long[] handoverNanos = new long[INITIAL];
 
     /** Texts of the dimensions' values; 0 if there is none. */
-    int[][] dimensions = new int[32][];
+    int[][] dimensions = new int[INITIAL][];
 
     /**
+     * @param registry accounts for the memory
      * @param most entries at a time
+     * @param dimensionCount values that an entry has in {@link #dimensions}
      */
-    EdgeStore(int most) {
+    EdgeStore(Registry registry, int most, int dimensionCount) {
+        this.registry = registry;
+        this.entryBytes = ENTRY_BYTES + (dimensionCount == 0 ? 0 : 16 + 4 * dimensionCount);
         this.most = most;
         Arrays.fill(heads, NONE);
     }
@@ -102,13 +113,23 @@ final class EdgeStore {
         return NONE;
     }
 
+    /** Whether another entry fits, within the limit and the memory budget; grows if needed. */
+    boolean makeRoom() {
+        if (size < most && size == next.length && registry.tryReserve((long) size * entryBytes)) {
+            grow();
+        }
+        return size < Math.min(most, next.length);
+    }
+
+    /** Gives the memory back; the store is not used afterwards. */
+    void close() {
+        registry.release((long) (next.length - INITIAL) * entryBytes);
+    }
+
     /** Adds an entry, whose other fields are to be set; -1 if there are too many. */
     int add(long traceHigh, long traceLow, long span) {
-        if (size >= most) {
+        if (!makeRoom()) {
             return NONE;
-        }
-        if (free == NONE && used == next.length) {
-            grow();
         }
         int e;
         if (free == NONE) {

@@ -1,6 +1,7 @@
 package io.tempo.metricsgen.processor;
 
-import java.nio.charset.StandardCharsets;
+import io.tempo.metricsgen.series.ClassicNames;
+
 import java.util.Collection;
 
 /**
@@ -17,10 +18,7 @@ final class LabelNames {
      * @param taken names that mean something else; two underscores tell the attribute from them
      */
     static String of(String attribute, Collection<String> taken) {
-        byte[] utf8 = attribute.getBytes(StandardCharsets.UTF_8);
-        byte[] name = new byte[utf8.length + 1];
-        int length = write(utf8, 0, utf8.length, name);
-        String label = new String(name, 0, length, StandardCharsets.US_ASCII);
+        String label = ClassicNames.label(attribute);
         return taken.contains(label) ? "__" + label : label;
     }
 
@@ -38,19 +36,12 @@ final class LabelNames {
         }
         for (int i = from; i < end; i++) {
             byte b = utf8[i];
-            if (isAllowed(b)) {
+            if (ClassicNames.isValid(b)) {
                 to[length++] = b;
             } else if ((b & 0xC0) != 0x80) { // once for a character of several bytes
                 to[length++] = '_';
             }
         }
         return length;
-    }
-
-    private static boolean isAllowed(byte b) {
-        return (b >= 'a' && b <= 'z')
-                || (b >= 'A' && b <= 'Z')
-                || (b >= '0' && b <= '9')
-                || b == '_';
     }
 }

@@ -32,9 +32,10 @@ final class LabelTemplate {
      */
     LabelTemplate(Registry registry, List<String> columns) {
         // ASCII: the order of characters is that of bytes.
-        List<String> sorted = List.copyOf(new TreeSet<>(columns));
+        List<String> cut = columns.stream().map(registry::labelName).toList();
+        List<String> sorted = List.copyOf(new TreeSet<>(cut));
         names = sorted.stream().mapToInt(registry::constant).toArray();
-        places = columns.stream().mapToInt(sorted::indexOf).toArray();
+        places = cut.stream().mapToInt(sorted::indexOf).toArray();
         ofResource = new int[names.length];
         values = new int[names.length];
         pairs = new int[names.length * 2];

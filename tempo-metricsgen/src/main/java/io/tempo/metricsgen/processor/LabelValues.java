@@ -17,7 +17,7 @@ final class LabelValues {
     private final Registry registry;
     private final int yes;
     private final int no;
-    private byte[] joined = new byte[256];
+    private byte[] joined = new byte[32];
     private int joinedLength;
 
     LabelValues(Registry registry) {
@@ -51,7 +51,8 @@ final class LabelValues {
     int of(AttributeValue value) {
         return switch (value.type()) {
             case ValueType.NIL -> 0;
-            case ValueType.STRING -> registry.value(value.bytes(), value.offset(), value.length());
+            case ValueType.STRING ->
+                    registry.value(value.bytes(), value.offset(), storedLength(value));
             case ValueType.BOOL -> value.number() != 0 ? yes : no;
             default -> {
                 beginJoin();
@@ -61,6 +62,10 @@ final class LabelValues {
         };
     }
 
+    private int storedLength(AttributeValue string) {
+        return registry.attributeLength(string.bytes(), string.offset(), string.length());
+    }
+
     /** Begins a text that is made of several. */
     void beginJoin() {
         joinedLength = 0;
@@ -68,7 +73,7 @@ final class LabelValues {
 
     void join(AttributeValue value) {
         switch (value.type()) {
-            case ValueType.STRING -> join(value.bytes(), value.offset(), value.length());
+            case ValueType.STRING -> join(value.bytes(), value.offset(), storedLength(value));
             case ValueType.INT -> joinNumber(value.number());
             default -> {
                 byte[] text = value.text().getBytes(StandardCharsets.UTF_8);

@@ -20,15 +20,13 @@ import java.util.TreeSet;
  *
  * @param active names of the processors that are on, as they are configured
  * @param unknown names that are configured and mean nothing
- * @param maxLabelNameBytes longer names that follow from attributes are cut; 0 for no limit
  */
 public record ProcessorSettings(
         Set<String> active,
         Set<String> unknown,
         Optional<SpanMetricsSettings> spanMetrics,
         Optional<ServiceGraphSettings> serviceGraphs,
-        Optional<MetricsGeneratorConfig.HostInfo> hostInfo,
-        int maxLabelNameBytes) {
+        Optional<MetricsGeneratorConfig.HostInfo> hostInfo) {
 
     private static final String SPANS = "metrics_generator.processor.span_metrics.filter_policies";
     private static final String GRAPHS =
@@ -98,8 +96,7 @@ public record ProcessorSettings(
                 active.contains(HOST_INFO)
                         ? Optional.of(
                                 merge(config.processor().hostInfo(), limits.processor().hostInfo()))
-                        : Optional.empty(),
-                config.registry().maxLabelNameLength());
+                        : Optional.empty());
     }
 
     private static HistogramSettings histogram(

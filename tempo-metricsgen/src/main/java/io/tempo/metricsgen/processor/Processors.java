@@ -36,9 +36,7 @@ public final class Processors implements AutoCloseable {
         AttributeKeys keys = new AttributeKeys(settings.attributes());
         span = new SpanFields(keys);
         spanMetrics =
-                settings.spanMetrics()
-                        .map(s -> new SpanMetrics(registry, s, keys, settings.maxLabelNameBytes()))
-                        .orElse(null);
+                settings.spanMetrics().map(s -> new SpanMetrics(registry, s, keys)).orElse(null);
         serviceGraphs =
                 settings.serviceGraphs()
                         .map(s -> new ServiceGraphs(registry, s, keys))

@@ -81,7 +81,7 @@ final class ServiceGraphs {
                         config.enableTracestateSpanMultiplier(), config.spanMultiplierKey(), keys);
         values = new LabelValues(registry);
         series = new EdgeSeries(registry, settings);
-        store = new EdgeStore(Math.max(1, config.maxItems()));
+        store = new EdgeStore(registry, Math.max(1, config.maxItems()), config.dimensions().size());
         waitMillis = config.waitForOtherHalf().toMillis();
         serviceName = keys.number(ServiceGraphSettings.SERVICE_NAME);
         peerService = keys.number(ServiceGraphSettings.PEER_SERVICE);
@@ -220,7 +220,7 @@ final class ServiceGraphs {
         long key = client ? span.id : span.parentId;
         int other = store.find(span.traceIdHigh, span.traceIdLow, key);
         if (other < 0 || isSameSide(store.half[other], client)) {
-            if (store.size() == store.most()) {
+            if (!store.makeRoom()) {
                 // Halves of an edge mostly come close together: the oldest has the least prospects.
                 giveUp(store.oldest(), true);
             }
@@ -381,6 +381,7 @@ final class ServiceGraphs {
     /** Its series end. */
     void close() {
         registry.end(series.group());
+        store.close();
     }
 
     /** Marks the texts that are in use beside those of series. */

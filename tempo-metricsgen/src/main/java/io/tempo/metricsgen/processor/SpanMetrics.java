@@ -33,7 +33,7 @@ final class SpanMetrics {
     private static final int JOB = 5;
     private static final int INSTANCE = 6;
 
-    private static final List<String> OWN_LABELS =
+    static final List<String> OWN_LABELS =
             List.of(
                     "service",
                     "span_name",
@@ -83,11 +83,7 @@ final class SpanMetrics {
     /** A label that several attributes are joined to. */
     private record Mapping(int[] keys, byte[] separator) {}
 
-    SpanMetrics(
-            Registry registry,
-            SpanMetricsSettings settings,
-            AttributeKeys keys,
-            int maxLabelNameBytes) {
+    SpanMetrics(Registry registry, SpanMetricsSettings settings, AttributeKeys keys) {
         MetricsGeneratorConfig.SpanMetrics config = settings.config();
         this.registry = registry;
         intrinsics = config.intrinsicDimensions();
@@ -101,9 +97,7 @@ final class SpanMetrics {
         group = registry.group(true);
         labels = new LabelTemplate(registry, labelNames(config));
         targetInfo =
-                config.enableTargetInfo()
-                        ? new TargetInfo(registry, values, config, keys, maxLabelNameBytes)
-                        : null;
+                config.enableTargetInfo() ? new TargetInfo(registry, values, config, keys) : null;
         calls = settings.calls() ? group.counter(PREFIX + "calls_total", "Spans") : null;
         latency =
                 settings.latency()

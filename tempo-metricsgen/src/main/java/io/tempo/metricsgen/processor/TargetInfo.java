@@ -27,7 +27,11 @@ final class TargetInfo {
     private final int serviceInstance;
     private final boolean hasInstance;
     private final byte[][] excluded;
-    private final int maxNameBytes;
+
+    /** Texts of the labels of span metrics, and of the names that attributes get instead. */
+    private final int[] takenNames;
+
+    private final int[] prefixedNames;
     private final int jobName;
     private final int instanceName;
 
@@ -44,11 +48,15 @@ final class TargetInfo {
             Registry registry,
             LabelValues values,
             MetricsGeneratorConfig.SpanMetrics config,
-            AttributeKeys keys,
-            int maxNameBytes) {
+            AttributeKeys keys) {
         this.registry = registry;
         this.values = values;
-        this.maxNameBytes = maxNameBytes;
+        takenNames = SpanMetrics.OWN_LABELS.stream().mapToInt(registry::constant).toArray();
+        prefixedNames =
+                SpanMetrics.OWN_LABELS.stream()
+                        .map(label -> "__" + label)
+                        .mapToInt(registry::constant)
+                        .toArray();
         group = registry.group(false);
         group.info("traces_target_info", "Attributes of a resource that sends spans");
         serviceName = keys.number(SpanMetricsSettings.SERVICE_NAME);
@@ -125,13 +133,18 @@ final class TargetInfo {
 
     private int name() {
         int from = attributes.keyOffset();
-        int bytes = attributes.keyLength();
+        int bytes = registry.attributeLength(attributes.bytes(), from, attributes.keyLength());
         if (name.length <= bytes) {
             name = new byte[bytes * 2];
         }
         int nameBytes = LabelNames.write(attributes.bytes(), from, from + bytes, name);
-        return registry.texts()
-                .intern(name, 0, maxNameBytes > 0 ? Math.min(nameBytes, maxNameBytes) : nameBytes);
+        int label = registry.labelName(name, nameBytes);
+        for (int i = 0; i < takenNames.length; i++) {
+            if (label == takenNames[i]) {
+                return prefixedNames[i];
+            }
+        }
+        return label;
     }
 
     /** Inserts a label where it belongs; a later value of the same name replaces the earlier. */

@@ -2,8 +2,6 @@ package io.tempo.metricsgen.registry;
 
 import io.tempo.core.model.SeededHash;
 
-import java.util.Arrays;
-
 /**
  * About how many distinct hashes were added, within some percent, in 1 KB: HyperLogLog (P. Flajolet
  * and others, 2007) with 1024 registers.
@@ -14,7 +12,8 @@ final class DistinctEstimate {
     private static final int REGISTERS = 1 << PRECISION;
     private static final double ALPHA = 0.7213 / (1 + 1.079 / REGISTERS);
 
-    private final byte[] registers = new byte[REGISTERS];
+    /** Null while nothing has been added. */
+    private byte[] registers;
 
     /**
      * Adds what {@link SeededHash#mix} made of numbers. Numbers in a row are mixed to values at
@@ -24,16 +23,22 @@ final class DistinctEstimate {
         long hash = SeededHash.finishLong(mixed);
         int register = (int) (hash >>> (Long.SIZE - PRECISION));
         int rank = Long.numberOfLeadingZeros(hash << PRECISION | REGISTERS >> 1) + 1;
+        if (registers == null) {
+            registers = new byte[REGISTERS];
+        }
         if (registers[register] < rank) {
             registers[register] = (byte) rank;
         }
     }
 
     void clear() {
-        Arrays.fill(registers, (byte) 0);
+        registers = null;
     }
 
     long estimate() {
+        if (registers == null) {
+            return 0;
+        }
         double sum = 0;
         int empty = 0;
         for (byte register : registers) {

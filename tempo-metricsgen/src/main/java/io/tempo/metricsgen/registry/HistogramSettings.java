@@ -7,8 +7,9 @@ import java.util.Optional;
 /**
  * How histograms are made.
  *
- * @param bounds upper bounds of the buckets, ascending, without infinity. Without classic buckets
- *     they still tell for which ranges an exemplar is kept
+ * @param bounds upper bounds of the buckets, in any order; they are sorted, and duplicates and
+ *     infinity are dropped. Without classic buckets they still tell for which ranges an exemplar is
+ *     kept
  * @param classic whether there are series for these buckets
  * @param nativeBuckets how Prometheus' native histograms are made, if they are
  */
@@ -16,7 +17,7 @@ public record HistogramSettings(
         List<Double> bounds, boolean classic, Optional<NativeBuckets> nativeBuckets) {
 
     public HistogramSettings {
-        bounds = List.copyOf(bounds);
+        bounds = bounds.stream().filter(Double::isFinite).sorted().distinct().toList();
     }
 
     /**

@@ -11,13 +11,13 @@ import java.util.Arrays;
  */
 final class LabelSets {
 
-    private static final int MIN_TABLE = 64;
+    private static final int MIN_TABLE = 8;
 
     /** All sets, one after another. */
-    private int[] pairs = new int[256];
+    private int[] pairs = new int[32];
 
     /** Where each set begins in {@link #pairs}, and one more. */
-    private int[] starts = new int[17];
+    private int[] starts = new int[4];
 
     private int count;
 
@@ -91,8 +91,8 @@ final class LabelSets {
         }
         starts[keptCount] = end;
         count = keptCount;
-        pairs = Arrays.copyOf(pairs, Math.max(256, end + end / 4));
-        starts = Arrays.copyOf(starts, Math.max(17, count + count / 4 + 1));
+        pairs = Arrays.copyOf(pairs, Math.max(32, end + end / 4));
+        starts = Arrays.copyOf(starts, Math.max(4, count + count / 4 + 1));
         rehash(Math.max(MIN_TABLE, Integer.highestOneBit(Math.max(1, count)) * 4));
     }
 

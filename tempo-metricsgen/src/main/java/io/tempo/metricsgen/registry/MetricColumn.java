@@ -137,22 +137,16 @@ abstract sealed class MetricColumn permits CounterColumn, HistogramColumn, InfoC
     }
 
     /**
-     * Hands over all values, and leaves everything as it is.
+     * Hands over the values of a label set without counting a collection.
      *
      * @param fromZero whether new counters are still zero
      */
-    final void show(SampleSink sink, SeriesLabels labels, int staleBefore, boolean fromZero) {
-        boolean begun = false;
-        for (int set = 0; set < group.setCount(); set++) {
-            if (isPresent(set) && !group.isStale(set, staleBefore)) {
-                begun = begun || begin(sink);
-                labels.begin(group.sets(), set);
-                if (fromZero && type != MetricType.GAUGE && collections[set] < KNOWN) {
-                    writeZeros(sink, labels);
-                } else {
-                    writeValues(sink, labels, set, Long.MIN_VALUE);
-                }
-            }
+    final void show(SampleSink sink, SeriesLabels labels, int set, boolean fromZero) {
+        labels.begin(group.sets(), set);
+        if (fromZero && type != MetricType.GAUGE && collections[set] < KNOWN) {
+            writeZeros(sink, labels);
+        } else {
+            writeValues(sink, labels, set, Long.MIN_VALUE);
         }
     }
 
@@ -168,7 +162,7 @@ abstract sealed class MetricColumn permits CounterColumn, HistogramColumn, InfoC
         }
     }
 
-    private boolean begin(SampleSink sink) {
+    final boolean begin(SampleSink sink) {
         sink.family(name, type, help);
         return true;
     }

@@ -2,15 +2,19 @@ package io.tempo.metricsgen.registry;
 
 import io.tempo.core.columns.Utf8;
 import io.tempo.core.server.MemoryBudget;
+import io.tempo.metricsgen.series.ClassicNames;
 import io.tempo.metricsgen.series.SampleSink;
 import io.tempo.metricsgen.series.SymbolTable;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * All series of one tenant.
@@ -26,11 +30,31 @@ public final class Registry implements AutoCloseable {
     /** How often what is wanted without limits is counted anew. */
     private static final long ESTIMATE_MILLIS = 5 * 60_000;
 
-    /** Bytes of texts that are not looked through. */
-    private static final int TEXTS_NOT_WORTH_IT = 1 << 16;
+    /** Growth of the symbol table, in bytes, that is too small to look for unused texts. */
+    private static final int TEXTS_NOT_WORTH_IT = 1 << 12;
+
+    /**
+     * Heap bytes of a tenant's registry and processors, without texts, series and waiting spans.
+     */
+    public static final int TENANT_BYTES = 8 << 10;
+
+    /**
+     * The only tenant may take seven eighths of the budget for series; the rest is for waiting
+     * spans.
+     */
+    private static final int SINGLE_TENANT_RATIO = 7;
+
+    /** Label sets that {@link Scan#advance} hands over. */
+    private static final int SETS_PER_STEP = 64;
 
     private final SymbolTable texts = new SymbolTable();
     private final BitSet constants = new BitSet();
+
+    /**
+     * Label names that an attribute cannot have: those of the common labels, and the metric name.
+     */
+    private final BitSet reservedNames = new BitSet();
+
     private final RegistrySettings settings;
     private final MemoryBudget memory;
     private final SeriesLabels labels;
@@ -38,6 +62,7 @@ public final class Registry implements AutoCloseable {
     private final LabelLimiter labelLimiter;
     private final List<SeriesGroup> groups = new ArrayList<>();
     private final List<SeriesGroup> ended = new ArrayList<>();
+    private final List<Scan> scans = new ArrayList<>();
     private final DistinctEstimate wanted = new DistinctEstimate();
     private final DistinctEstimate wouldBe = new DistinctEstimate();
 
@@ -61,6 +86,7 @@ public final class Registry implements AutoCloseable {
     private long memoryTaken;
 
     private long textBytesTaken;
+    private long reservedBytes;
     private byte[] scratch = new byte[256];
 
     private long activeSeries;
@@ -87,9 +113,15 @@ public final class Registry implements AutoCloseable {
         int name = constant("__name__");
         int le = constant("le");
         labels = new SeriesLabels(texts, name, le, sorted(settings.commonLabels()));
+        reservedNames.set(name);
+        for (String common : settings.commonLabels().keySet()) {
+            reservedNames.set(constant(common));
+            reservedNames.set(constant(ClassicNames.label(common)));
+        }
         overflowLabels = new int[] {constant("metric_overflow"), constant("true")};
         labelLimiter = new LabelLimiter(constant(LabelLimiter.OVERFLOW));
         textBytesToTidy = texts.memoryBytes() * 2 + TEXTS_NOT_WORTH_IT;
+        countMemory();
     }
 
     private int[] sorted(Map<String, String> common) {
@@ -118,14 +150,34 @@ public final class Registry implements AutoCloseable {
         return number;
     }
 
-    /** The number of a label's value; a value that is too long is cut at a character. */
-    public int value(byte[] bytes, int offset, int length) {
-        int most = settings.maxValueBytes();
-        return texts.intern(
-                bytes, offset, most > 0 && length > most ? cut(bytes, offset, most) : length);
+    /** A label name, cut at {@code max_label_name_length}. */
+    public String labelName(String ascii) {
+        return ascii.substring(0, cutLength(ascii.length(), settings.maxNameBytes()));
     }
 
-    private static int cut(byte[] bytes, int offset, int most) {
+    /** The number of a label name, cut at {@code max_label_name_length}. */
+    public int labelName(byte[] ascii, int length) {
+        return texts.intern(ascii, 0, cutLength(length, settings.maxNameBytes()));
+    }
+
+    private static int cutLength(int length, int most) {
+        return most > 0 ? Math.min(length, most) : length;
+    }
+
+    /** The number of a label's value; a value that is too long is cut at a character. */
+    public int value(byte[] bytes, int offset, int length) {
+        return texts.intern(bytes, offset, cut(bytes, offset, length, settings.maxValueBytes()));
+    }
+
+    /** The length of an attribute's key or string value after {@code max_attribute_bytes}. */
+    public int attributeLength(byte[] bytes, int offset, int length) {
+        return cut(bytes, offset, length, limits.attributeBytes());
+    }
+
+    private static int cut(byte[] bytes, int offset, int length, int most) {
+        if (most == 0 || length <= most) {
+            return length;
+        }
         int end = offset + most;
         while (end > offset && (bytes[end] & 0xC0) == 0x80) {
             end--;
@@ -139,7 +191,11 @@ public final class Registry implements AutoCloseable {
      * @param others marks the numbers of texts that are used elsewhere
      */
     public void tidyTexts(Consumer<BitSet> others) {
-        if (texts.memoryBytes() <= textBytesToTidy) {
+        long textBytes = texts.memoryBytes();
+        if (textBytes <= textBytesToTidy) {
+            // Texts of refused label sets take memory too, until they are freed.
+            charge(memoryTaken + textBytes - textBytesTaken);
+            textBytesTaken = textBytes;
             return;
         }
         BitSet used = (BitSet) constants.clone();
@@ -227,7 +283,8 @@ public final class Registry implements AutoCloseable {
         }
         long textBytes = texts.memoryBytes();
         long more = bytes + textBytes - textBytesTaken;
-        if (!memory.tryAcquire(more)) {
+        if (!memory.tryAcquireShare(
+                more, memoryTaken, settings.multitenant() ? 1 : SINGLE_TENANT_RATIO)) {
             memoryLimited++;
             return false;
         }
@@ -235,6 +292,51 @@ public final class Registry implements AutoCloseable {
         textBytesTaken = textBytes;
         added(series);
         return true;
+    }
+
+    /**
+     * Takes memory for spans that wait in a processor. It is not subject to the tenant's share, so
+     * that too many series do not also break the edges that exist.
+     *
+     * @return false if the budget is used up
+     */
+    public boolean tryReserve(long bytes) {
+        if (!memory.tryAcquire(bytes)) {
+            return false;
+        }
+        reservedBytes += bytes;
+        memoryTaken += bytes;
+        return true;
+    }
+
+    /** Gives back memory from {@link #tryReserve}. */
+    public void release(long bytes) {
+        reservedBytes -= bytes;
+        charge(memoryTaken - bytes);
+    }
+
+    /**
+     * Removes labels with reserved names. Sets that differ only in them must be one set, or the
+     * common labels would make their series duplicates.
+     *
+     * @return a new array, or null if there are none
+     */
+    int[] withoutReservedLabels(int[] pairs, int length) {
+        int kept = 0;
+        for (int p = 0; p < length; p += 2) {
+            kept += reservedNames.get(pairs[p]) ? 0 : 2;
+        }
+        if (kept == length) {
+            return null;
+        }
+        int[] rest = new int[kept];
+        for (int p = 0, at = 0; p < length; p += 2) {
+            if (!reservedNames.get(pairs[p])) {
+                rest[at++] = pairs[p];
+                rest[at++] = pairs[p + 1];
+            }
+        }
+        return rest;
     }
 
     /** Whether a label set may have more series than before. */
@@ -308,8 +410,15 @@ public final class Registry implements AutoCloseable {
         for (SeriesGroup group : ended) {
             bytes += group.bytes();
         }
-        memory.release(memoryTaken - bytes);
-        memoryTaken = bytes;
+        charge(bytes + TENANT_BYTES + reservedBytes);
+    }
+
+    /** Records memory that is in use already, also beyond the budget. */
+    private void charge(long total) {
+        if (total != memoryTaken) {
+            memory.release(memoryTaken - total);
+            memoryTaken = total;
+        }
     }
 
     // ---- time ----
@@ -374,16 +483,74 @@ public final class Registry implements AutoCloseable {
     }
 
     /**
-     * Hands over all series as they are now; the next collection is as if this had not been.
+     * Begins to hand over the current series, without an effect on the next collection.
      *
-     * @param fromZero whether new counters are zero until the second collection. Whoever asks again
-     *     and again, and computes rates, misses otherwise what a counter has when it is first seen
+     * @param fromZero whether new counters are zero until the second collection. A scraper that
+     *     computes rates would otherwise miss a counter's first increase
      */
-    public void show(SampleSink sink, boolean fromZero) {
-        int staleBefore = staleBefore();
+    public Scan scan(SampleSink sink, boolean fromZero) {
+        Scan scan = new Scan(sink, fromZero);
+        scans.add(scan);
         sink.begin(nowMillis);
-        groups.forEach(group -> group.show(sink, labels, staleBefore, fromZero));
-        sink.end();
+        return scan;
+    }
+
+    /**
+     * A position in the registry's series. The registry may change between two steps: each series
+     * that exists throughout is handed over exactly once.
+     */
+    public final class Scan implements AutoCloseable {
+
+        private final SampleSink sink;
+        private final boolean fromZero;
+        private final Deque<MetricColumn> columns = new ArrayDeque<>();
+        private int set;
+        private boolean familyBegun;
+
+        private Scan(SampleSink sink, boolean fromZero) {
+            this.sink = sink;
+            this.fromZero = fromZero;
+            groups.forEach(group -> columns.addAll(group.columns()));
+        }
+
+        /** Hands over a few label sets of one metric; false after the last. */
+        public boolean advance() {
+            MetricColumn column = columns.peek();
+            if (column == null) {
+                sink.end();
+                return false;
+            }
+            int count = groups.contains(column.group) ? column.group.setCount() : 0;
+            int staleBefore = staleBefore();
+            for (int end = Math.min(count, set + SETS_PER_STEP); set < end; set++) {
+                if (column.isPresent(set) && !column.group.isStale(set, staleBefore)) {
+                    familyBegun = familyBegun || column.begin(sink);
+                    column.show(sink, labels, set, fromZero);
+                }
+            }
+            if (set >= count) {
+                columns.remove();
+                set = 0;
+                familyBegun = false;
+            }
+            return true;
+        }
+
+        /** Moves the position, as the stale sets of a group are about to be removed. */
+        private void beforeRemoval(SeriesGroup group, int staleBefore) {
+            if (!columns.isEmpty() && columns.peek().group == group) {
+                set =
+                        (int)
+                                IntStream.range(0, set)
+                                        .filter(s -> !group.isStale(s, staleBefore))
+                                        .count();
+            }
+        }
+
+        @Override
+        public void close() {
+            scans.remove(this);
+        }
     }
 
     /** A series ends when its last value has been collected, however soon it is to end. */
@@ -398,6 +565,7 @@ public final class Registry implements AutoCloseable {
         for (SeriesGroup group : groups) {
             long series = group.seriesCount();
             long sets = group.setCount();
+            scans.forEach(scan -> scan.beforeRemoval(group, staleBefore));
             if (group.removeStale(staleBefore)) {
                 removed(series - group.seriesCount(), sets - group.setCount());
                 changed = true;
@@ -427,6 +595,16 @@ public final class Registry implements AutoCloseable {
     }
 
     // ---- what is known ----
+
+    /** Whether there is no series, and no end of one is left to hand over. */
+    public boolean isEmpty() {
+        return ended.isEmpty() && groups.stream().allMatch(group -> group.setCount() == 0);
+    }
+
+    /** Whether a label set has been refused for lack of memory. */
+    public boolean isMemoryLimited() {
+        return memoryLimited > 0;
+    }
 
     /** What has happened so far. */
     public RegistryCounts counts() {
@@ -488,7 +666,6 @@ public final class Registry implements AutoCloseable {
     /** Gives the memory back. */
     @Override
     public void close() {
-        memory.release(memoryTaken);
-        memoryTaken = 0;
+        charge(0);
     }
 }

@@ -3,14 +3,20 @@ package io.tempo.metricsgen.registry;
 import java.util.Map;
 
 /**
- * What holds for all series of a tenant.
+ * Settings for all series of a tenant.
  *
- * @param commonLabels that every series has
- * @param staleMillis a series that is not updated for so long ends
- * @param maxValueBytes longer values of labels are cut; 0 for no limit
+ * @param commonLabels labels of every series; they replace a series' own labels of the same name
+ * @param staleMillis a series that is not updated for this long ends
+ * @param maxNameBytes longer label names are cut; 0 for no limit
+ * @param maxValueBytes longer label values are cut; 0 for no limit
+ * @param multitenant whether other tenants may need the same memory budget
  */
 public record RegistrySettings(
-        Map<String, String> commonLabels, long staleMillis, int maxValueBytes) {
+        Map<String, String> commonLabels,
+        long staleMillis,
+        int maxNameBytes,
+        int maxValueBytes,
+        boolean multitenant) {
 
     public RegistrySettings {
         commonLabels = Map.copyOf(commonLabels);

@@ -20,6 +20,9 @@ public final class SeriesGroup {
 
     private static final int NONE = -1;
 
+    /** Small, as thousands of tenants may have only a few label sets each. */
+    private static final int MIN_CAPACITY = 2;
+
     private final Registry registry;
     private final boolean labelsLimited;
     private final LabelSets sets = new LabelSets();
@@ -97,6 +100,10 @@ public final class SeriesGroup {
     }
 
     private int begin(int[] pairs, int length) {
+        int[] rest = registry.withoutReservedLabels(pairs, length);
+        if (rest != null) {
+            return series(rest, rest.length);
+        }
         if (!registry.isText(pairs, length)) {
             return INVALID;
         }
@@ -126,7 +133,7 @@ public final class SeriesGroup {
     private int add(int[] pairs, int length) {
         int set = sets.add(pairs, length);
         if (set == updated.length) {
-            resize(Math.max(16, set + set / 2));
+            resize(Math.max(MIN_CAPACITY, set + set / 2));
         }
         return set;
     }
@@ -240,8 +247,8 @@ public final class SeriesGroup {
         columns.forEach(MetricColumn::skipCollection);
     }
 
-    void show(SampleSink sink, SeriesLabels labels, int staleBefore, boolean fromZero) {
-        columns.forEach(column -> column.show(sink, labels, staleBefore, fromZero));
+    List<MetricColumn> columns() {
+        return columns;
     }
 
     void end(SampleSink sink, SeriesLabels labels) {
@@ -269,7 +276,7 @@ public final class SeriesGroup {
         for (int i = 0; i < keptCount; i++) {
             updated[i] = updated[kept[i]];
         }
-        int capacity = Math.max(16, keptCount + keptCount / 4);
+        int capacity = Math.max(MIN_CAPACITY, keptCount + keptCount / 4);
         for (MetricColumn column : columns) {
             column.keep(kept, keptCount, count, capacity);
         }

@@ -7,8 +7,8 @@ import java.util.Arrays;
 
 /**
  * Puts the labels of series together: those that all series have, those of a label set, {@code
- * __name__} and, for a bucket, {@code le}. Where names collide, a label set's value wins over that
- * of all series, and the metric's own labels win over both.
+ * __name__} and, for a bucket, {@code le}. A label set has none of the common names ({@link
+ * Registry#withoutReservedLabels}), and the metric's own labels win over both.
  *
  * <p>What it gives is valid until the next label set: the series of a histogram differ in two
  * numbers only, which are replaced in place.
@@ -57,14 +57,12 @@ final class SeriesLabels {
         int c = 0;
         while (s < end || c < common.length) {
             int order = s == end ? 1 : c == common.length ? -1 : texts.compare(pairs[s], common[c]);
-            if (order <= 0) {
+            if (order < 0) {
                 add(pairs[s], pairs[s + 1]);
                 s += 2;
-            }
-            if (order >= 0) {
-                if (order > 0) {
-                    add(common[c], common[c + 1]);
-                }
+            } else {
+                add(common[c], common[c + 1]);
+                s += order == 0 ? 2 : 0;
                 c += 2;
             }
         }

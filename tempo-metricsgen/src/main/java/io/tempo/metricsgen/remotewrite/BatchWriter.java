@@ -95,11 +95,11 @@ final class BatchWriter implements SampleSink {
 
     private void flushIfFull() {
         if (request.seriesCount() >= mostSamples || request.size() >= ENOUGH_BYTES) {
-            flush();
+            send();
         }
     }
 
-    private void flush() {
+    private void send() {
         delivery.add(format, timeMillis, request.counts(), request.compressed());
         request.clear();
     }
@@ -107,7 +107,7 @@ final class BatchWriter implements SampleSink {
     @Override
     public void end() {
         if (request.seriesCount() > 0) {
-            flush();
+            send();
         }
         request = null;
     }

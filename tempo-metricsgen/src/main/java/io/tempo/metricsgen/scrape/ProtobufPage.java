@@ -3,6 +3,7 @@ package io.tempo.metricsgen.scrape;
 import io.tempo.core.otlp.ProtoWriter;
 import io.tempo.core.otlp.Varint;
 import io.tempo.metricsgen.series.BucketSpans;
+import io.tempo.metricsgen.series.ClassicNames;
 import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
@@ -53,6 +54,8 @@ final class ProtobufPage implements SampleSink {
     private static final int HISTOGRAM_POSITIVE_SPAN = 12;
     private static final int HISTOGRAM_POSITIVE_DELTA = 13;
 
+    private static final int HISTOGRAM_EXEMPLAR = 16;
+
     private static final int BUCKET_COUNT = 1;
     private static final int BUCKET_BOUND = 2;
     private static final int BUCKET_EXEMPLAR = 3;
@@ -64,10 +67,14 @@ final class ProtobufPage implements SampleSink {
     private static final int SECONDS = 1;
     private static final int NANOS = 2;
 
+    /** A message is held until its length is known, so a larger family is sent as several. */
+    private static final int MOST_MESSAGE_BYTES = 256 << 10;
+
     private final OutputStream out;
     private final byte[] traceIdLabel;
     private final ProtoWriter message = new ProtoWriter(4096);
     private String family = "";
+    private String help = "";
     private MetricType type = MetricType.GAUGE;
     private int metrics;
 
@@ -85,11 +92,12 @@ final class ProtobufPage implements SampleSink {
     public void begin(long timeMillis) {}
 
     @Override
-    public void family(String name, MetricType newType, String help) {
+    public void family(String name, MetricType newType, String newHelp) {
         endFamily();
         family = name;
         type = newType;
-        text(FAMILY_NAME, name);
+        help = newHelp;
+        text(FAMILY_NAME, ClassicNames.metric(name));
         text(FAMILY_HELP, help);
         message.varint(
                 FAMILY_TYPE,
@@ -128,7 +136,7 @@ final class ProtobufPage implements SampleSink {
             String name = texts.text(labels.name(i));
             if (!name.equals("__name__") && !name.equals("le")) {
                 int label = message.begin(METRIC_LABEL);
-                text(NAME, name);
+                text(NAME, ClassicNames.label(name));
                 int at = message.room(VALUE, texts.length(labels.value(i)));
                 texts.copy(labels.value(i), message.array(), at);
                 message.end(label);
@@ -200,6 +208,7 @@ final class ProtobufPage implements SampleSink {
                 HISTOGRAM_ZERO_THRESHOLD, Double.doubleToRawLongBits(histogram.zeroThreshold()));
         message.varint(HISTOGRAM_ZERO_COUNT, histogram.zeroCount());
         BucketSpans.write(message, HISTOGRAM_POSITIVE_SPAN, HISTOGRAM_POSITIVE_DELTA, histogram);
+        exemplars.forEach(exemplar -> exemplar(HISTOGRAM_EXEMPLAR, exemplar));
         endHistogram();
     }
 
@@ -234,6 +243,18 @@ final class ProtobufPage implements SampleSink {
         }
         message.clear();
         metrics = 0;
+    }
+
+    @Override
+    public void flush() {
+        if (message.size() >= MOST_MESSAGE_BYTES) {
+            family(family, type, help);
+        }
+        try {
+            out.flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Override

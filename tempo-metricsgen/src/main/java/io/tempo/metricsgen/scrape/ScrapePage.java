@@ -1,20 +1,21 @@
 package io.tempo.metricsgen.scrape;
 
-import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpResponseWriter;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 
+import io.tempo.metricsgen.series.ClassicNames;
 import io.tempo.metricsgen.series.SampleSink;
 
-import java.io.ByteArrayOutputStream;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
@@ -68,24 +69,22 @@ public final class ScrapePage {
         }
     }
 
+    /** Each page that is being sent holds buffers of up to half a megabyte; further ones wait. */
+    private static final Semaphore PAGES = new Semaphore(32, true);
+
     private ScrapePage() {}
 
     /**
-     * Answers a request.
+     * Answers a request. The page is written on a virtual thread, as fast as the client reads it.
      *
      * @param traceIdLabel the name that exemplars have for the trace's id
-     * @param series hands over one moment with all series; called once, before this returns
+     * @param series hands over one moment with all series; called once
      */
     public static HttpResponse answer(
             RequestHeaders request, String traceIdLabel, Consumer<SampleSink> series) {
         Format format = preferred(request);
         boolean gzip = request.get(HttpHeaderNames.ACCEPT_ENCODING, "").contains("gzip");
-        ByteArrayOutputStream body = new ByteArrayOutputStream();
-        try (OutputStream out = gzip ? new FastGzip(body) : body) {
-            series.accept(format.page(out, traceIdLabel));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+
         ResponseHeadersBuilder headers =
                 ResponseHeaders.builder(HttpStatus.OK)
                         .contentType(format.type())
@@ -93,7 +92,39 @@ public final class ScrapePage {
         if (gzip) {
             headers.set(HttpHeaderNames.CONTENT_ENCODING, "gzip");
         }
-        return HttpResponse.of(headers.build(), HttpData.wrap(body.toByteArray()));
+        HttpResponseWriter response = HttpResponse.streaming();
+        response.write(headers.build());
+        Thread.ofVirtual()
+                .name("scrape-page")
+                .start(
+                        () ->
+                                write(
+                                        response,
+                                        gzip,
+                                        out ->
+                                                series.accept(
+                                                        format.page(
+                                                                out,
+                                                                ClassicNames.label(
+                                                                        traceIdLabel)))));
+        return response;
+    }
+
+    private static void write(
+            HttpResponseWriter response, boolean gzip, Consumer<OutputStream> page) {
+        PAGES.acquireUninterruptibly();
+        try {
+            OutputStream body = new ResponseStream(response);
+            try (OutputStream out = gzip ? new BufferedOutputStream(new FastGzip(body)) : body) {
+                page.accept(out);
+            }
+            response.close();
+        } catch (IOException | RuntimeException e) {
+            // Aborted, so that the client does not take a part of the page for all of it.
+            response.abort(e);
+        } finally {
+            PAGES.release();
+        }
     }
 
     private static Format preferred(RequestHeaders request) {

@@ -1,5 +1,6 @@
 package io.tempo.metricsgen.scrape;
 
+import io.tempo.metricsgen.series.ClassicNames;
 import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
@@ -51,11 +52,11 @@ final class TextPage implements SampleSink {
     @Override
     public void family(String name, MetricType type, String help) {
         classic = false;
-        String shown = name;
+        String shown = ClassicNames.metric(name);
         String shownType = type.name().toLowerCase(Locale.ROOT);
         if (openMetrics && type == MetricType.COUNTER) {
             if (name.endsWith(TOTAL)) {
-                shown = name.substring(0, name.length() - TOTAL.length());
+                shown = shown.substring(0, shown.length() - TOTAL.length());
             } else {
                 shownType = "unknown";
             }
@@ -107,6 +108,15 @@ final class TextPage implements SampleSink {
     public void stale(Labels labels) {}
 
     @Override
+    public void flush() {
+        try {
+            out.flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
     public void end() {
         if (openMetrics) {
             text("# EOF");
@@ -123,7 +133,7 @@ final class TextPage implements SampleSink {
         }
         for (int i = 0; i < labels.size(); i++) {
             if (labels.name(i) == name) {
-                raw(texts, labels.value(i));
+                classicName(texts, labels.value(i), true);
             }
         }
         text(suffix);
@@ -131,7 +141,7 @@ final class TextPage implements SampleSink {
         for (int i = 0; i < labels.size(); i++) {
             if (labels.name(i) != name) {
                 character(before);
-                raw(texts, labels.name(i));
+                classicName(texts, labels.name(i), false);
                 character('=');
                 character('"');
                 value(texts, labels.value(i));
@@ -154,6 +164,20 @@ final class TextPage implements SampleSink {
             if (line[i] == '\\' || line[i] == '"' || line[i] == '\n') {
                 size = start;
                 escaped(texts.text(number), true);
+                return;
+            }
+        }
+    }
+
+    /** Only configured names can be invalid, so the check is all that most names cost. */
+    private void classicName(SymbolTable texts, int number, boolean metric) {
+        int start = size;
+        raw(texts, number);
+        for (int i = start; i < size; i++) {
+            if (!ClassicNames.isValid(line[i]) || (i == start && line[i] <= '9')) {
+                size = start;
+                String name = texts.text(number);
+                text(metric ? ClassicNames.metric(name) : ClassicNames.label(name));
                 return;
             }
         }

@@ -51,6 +51,12 @@ public interface SampleSink {
     /** The series has ended: receivers get Prometheus' stale marker. */
     void stale(Labels labels);
 
+    /**
+     * Passes buffered output on. Called between label sets of a scrape, while the caller holds no
+     * lock: the only call that may wait for the network, or fail.
+     */
+    default void flush() {}
+
     /** The moment is complete. */
     void end();
 }

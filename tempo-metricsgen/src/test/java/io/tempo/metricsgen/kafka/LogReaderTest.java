@@ -73,7 +73,7 @@ class LogReaderTest {
             Config config = config(instance, more);
             generator =
                     new MetricsGenerator(
-                            config.metricsGenerator(),
+                            config,
                             Overrides.of(config.overrides().defaults()),
                             Optional.empty(),
                             1 << 20,

@@ -15,7 +15,7 @@ final class ProcessorRun {
 
     private final Registry registry =
             new Registry(
-                    new RegistrySettings(Map.of(), 900_000, 2048),
+                    new RegistrySettings(Map.of(), 900_000, 1024, 2048, false),
                     new MemoryBudget(1L << 30),
                     SentSpans.NOW);
     private final KeptSeries kept = new KeptSeries();

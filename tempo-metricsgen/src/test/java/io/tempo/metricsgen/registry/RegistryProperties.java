@@ -34,7 +34,8 @@ class RegistryProperties {
         Random random = new Random(seed);
         MemoryBudget memory = new MemoryBudget(Long.MAX_VALUE / 2);
         Registry registry =
-                new Registry(new RegistrySettings(Map.of(), STALE_MILLIS, 0), memory, 1000);
+                new Registry(
+                        new RegistrySettings(Map.of(), STALE_MILLIS, 1024, 0, false), memory, 1000);
         SeriesGroup group = registry.group(true);
         CounterColumn calls = group.counter("calls", "");
         KeptSeries kept = new KeptSeries();

@@ -22,7 +22,10 @@ class RegistryTest {
 
     private final MemoryBudget memory = new MemoryBudget(1 << 20);
     private final Registry registry =
-            new Registry(new RegistrySettings(Map.of("zone", "a"), 60_000, 16), memory, START);
+            new Registry(
+                    new RegistrySettings(Map.of("zone", "a"), 60_000, 1024, 16, false),
+                    memory,
+                    START);
     private final KeptSeries kept = new KeptSeries();
 
     private int series(SeriesGroup group, String... pairs) {
@@ -131,7 +134,7 @@ class RegistryTest {
 
     @Test
     void whatIsTooMuchGoesToOneSeries() {
-        registry.limits(new RegistryLimits(3, 0, 0));
+        registry.limits(new RegistryLimits(3, 0, 0, 0));
         SeriesGroup group = registry.group(true);
         CounterColumn calls = group.counter("calls_total", "Calls");
         CounterColumn failures = group.optionalCounter("failures_total", "Failures");
@@ -158,7 +161,7 @@ class RegistryTest {
 
     @Test
     void labelSetsCanBeLimitedInstead() {
-        registry.limits(new RegistryLimits(0, 2, 0));
+        registry.limits(new RegistryLimits(0, 2, 0, 0));
         SeriesGroup group = registry.group(true);
         CounterColumn calls = group.counter("calls_total", "Calls");
         for (int i = 0; i < 5; i++) {
@@ -174,7 +177,7 @@ class RegistryTest {
 
     @Test
     void valuesOfALabelThatAreTooManyBecomeOne() {
-        registry.limits(new RegistryLimits(0, 0, 2));
+        registry.limits(new RegistryLimits(0, 0, 2, 0));
         SeriesGroup group = registry.group(true);
         CounterColumn calls = group.counter("calls_total", "Calls");
         for (int i = 0; i < 5; i++) {
@@ -270,7 +273,9 @@ class RegistryTest {
 
     private Map<String, Double> shown(boolean fromZero) {
         KeptSeries shown = new KeptSeries();
-        registry.show(shown, fromZero);
+        try (Registry.Scan scan = registry.scan(shown, fromZero)) {
+            while (scan.advance()) {}
+        }
         return shown.last().values();
     }
 }

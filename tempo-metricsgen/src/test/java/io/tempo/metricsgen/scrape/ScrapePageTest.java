@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.RequestHeaders;
 
 import io.tempo.core.model.TraceId;
+import io.tempo.core.testing.Eventually;
 import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.LabelMaker;
 import io.tempo.metricsgen.series.MetricType;
@@ -19,6 +21,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.zip.GZIPInputStream;
 
 class ScrapePageTest {
@@ -114,6 +117,52 @@ class ScrapePageTest {
         }
     }
 
+    @Test
+    void replacesWhatPrometheusWouldRejectInConfiguredNames() {
+        String page =
+                ScrapePage.answer(
+                                RequestHeaders.of(HttpMethod.GET, "/"),
+                                "traceID",
+                                sink -> {
+                                    sink.family("hosts.a:b", MetricType.GAUGE, "Hosts.");
+                                    sink.sample(
+                                            labels.of(
+                                                    "hosts.a:b", "1st", "x", "k8s.cluster", "a.b"),
+                                            1,
+                                            null);
+                                })
+                        .aggregate()
+                        .join()
+                        .contentUtf8();
+
+        assertThat(page)
+                .endsWith("# TYPE hosts_a:b gauge\nhosts_a:b{_1st=\"x\",k8s_cluster=\"a.b\"} 1\n");
+    }
+
+    /** An endless page: only one that is streamed can begin, and it must end with its reader. */
+    @Test
+    void writesNoMoreThanTheClientReads() {
+        CompletableFuture<Void> stopped = new CompletableFuture<>();
+        HttpResponse response =
+                ScrapePage.answer(
+                        RequestHeaders.of(HttpMethod.GET, "/"),
+                        "traceID",
+                        sink -> {
+                            try {
+                                while (true) {
+                                    sink.sample(labels.of("calls_total"), 1, null);
+                                    sink.flush();
+                                }
+                            } finally {
+                                stopped.complete(null);
+                            }
+                        });
+
+        assertThat(response.split().body().range(0, 100_000).collectBytes().join())
+                .hasSize(100_000);
+        Eventually.until("the page is given up", stopped::isDone);
+    }
+
     /** As Prometheus asks for it. */
     @Test
     void writesProtobuf() {
@@ -124,6 +173,9 @@ class ScrapePageTest {
 
         assertThat(answer.contentType().subtype()).isEqualTo("vnd.google.protobuf");
         assertThat(answer.contentUtf8()).contains("calls_total", "latency", "duration");
+        // The last family has native buckets only.
+        assertThat(answer.contentUtf8().replaceAll("(?s).*duration", ""))
+                .contains("traceID", "abc");
     }
 
     @Test

@@ -71,12 +71,18 @@ final class Checks {
         limits.limits(values.section("overrides").section("defaults"), "overrides.defaults");
         String columns = "storage.trace.block.parquet_dedicated_columns";
         limits.dedicatedColumns(sections(columns), columns);
-        for (String processor : new String[] {"service_graphs", "span_metrics"}) {
-            String key = "metrics_generator.processor." + processor + ".histogram_buckets";
-            limits.buckets((List<?>) values.at(key), key);
-        }
+        remoteWrite();
         target();
         logging();
+    }
+
+    private void remoteWrite() {
+        String key = "metrics_generator.storage.remote_write";
+        if (!sections(key).isEmpty()
+                && ((List<?>) values.at("overrides.defaults.metrics_generator.processors")).isEmpty()
+                && text("overrides.per_tenant_override_config").isEmpty()) {
+            warn(key, "gets no series: overrides.defaults.metrics_generator.processors is empty");
+        }
     }
 
     private void paths() {

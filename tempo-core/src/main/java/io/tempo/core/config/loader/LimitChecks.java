@@ -26,10 +26,7 @@ final class LimitChecks {
         dedicatedColumns(
                 limits.section("storage").sections("parquet_dedicated_columns"),
                 path + ".storage.parquet_dedicated_columns");
-        for (String processor : new String[] {"service_graphs", "span_metrics"}) {
-            String key = "metrics_generator.processor." + processor + ".histogram_buckets";
-            buckets((List<?>) limits.at(key), path + "." + key);
-        }
+        
         List<Section> traces = limits.section("compaction").sections("trace_retention");
         for (int i = 0; i < traces.size(); i++) {
             query(
@@ -65,19 +62,7 @@ final class LimitChecks {
         }
     }
 
-    void buckets(List<?> buckets, String path) {
-        for (int i = 1; i < buckets.size(); i++) {
-            if ((Double) buckets.get(i) <= (Double) buckets.get(i - 1)) {
-                problem(
-                        path,
-                        "each bucket must be larger than the one before it, found "
-                                + buckets.get(i)
-                                + " after "
-                                + buckets.get(i - 1));
-                return;
-            }
-        }
-    }
+    
 
     private void labels(Map<?, ?> dimensions, String path) {
         Set<Object> labels = new HashSet<>();

@@ -199,7 +199,10 @@ public final class Decoder {
             message.append("; ").append(advice);
         } else {
             String near = nearest(entry.key(), schema);
-            if (near != null) {
+            String below = near == null ? below(entry.key(), schema) : null;
+            if (below != null) {
+                message.append("; it belongs below ").append(below);
+            } else if (near != null) {
                 message.append("; did you mean ").append(near).append('?');
             } else if (schema.children().size() <= 12) {
                 message.append("; known here: ")
@@ -209,6 +212,17 @@ public final class Decoder {
             }
         }
         problems.add(new ConfigProblem(entry.position(), path, message.toString()));
+    }
+
+    /** The blocks one level down that have such a key; null if there are none. */
+    private static String below(String key, SchemaNode.Block schema) {
+        List<String> blocks = new ArrayList<>();
+        for (SchemaNode child : schema.children().values()) {
+            if (child instanceof SchemaNode.Block block && block.children().containsKey(key)) {
+                blocks.add(block.name());
+            }
+        }
+        return blocks.isEmpty() ? null : String.join(" or ", blocks);
     }
 
     private static String nearest(String key, SchemaNode.Block schema) {

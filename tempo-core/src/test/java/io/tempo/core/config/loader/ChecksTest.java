@@ -84,8 +84,6 @@ class ChecksTest {
                         + " cache.caches[0]: role bloom is claimed twice",
                 "cache: {caches: [{roles: [none], redis: {endpoint: a}}]} | cache.caches[0].roles:"
                         + " expected one of",
-                "overrides: {defaults: {metrics_generator: {processor: {span_metrics:"
-                        + " {histogram_buckets: [1, 1]}}}}} | each bucket must be larger",
                 "overrides: {defaults: {cost_attribution: {dimensions: {a: b-c}}}} | 'b-c' is not a"
                         + " label",
                 "overrides: {defaults: {cost_attribution: {dimensions: {a: l, b: l}}}} | label l is"

@@ -16,30 +16,35 @@ import java.util.List;
  * The content of {@code /status/generator}: for somebody who misses a metric or an edge, and wants
  * to know why.
  */
-final class StatusText {
+final class GeneratorStatus {
 
     private final ArrayNode tenants;
     private final ArrayNode series;
     private final ArrayNode leftOut;
     private final ArrayNode unmatched;
 
-    private StatusText(ObjectNode page) {
+    private GeneratorStatus(ObjectNode page) {
         tenants = page.putArray("tenants");
         leftOut = page.putArray("left_out");
         unmatched = page.putArray("spans_without_other_half");
         series = page.putArray("series");
     }
 
-    static ObjectNode of(List<TenantStatus> all, MemoryBudget memory) {
+    static ObjectNode of(List<TenantStatus> all, MemoryBudget memory, long refusedSpans) {
         ObjectNode page = JsonNodeFactory.instance.objectNode();
         page.put("memory_bytes", memory.used()).put("max_memory_bytes", memory.limit());
-        if (all.isEmpty()) {
+        if (refusedSpans > 0) {
+            page.put(
+                    "problem",
+                    "%,d spans are in no metric because there was no memory for another tenant: raise the heap (-Xmx)"
+                            .formatted(refusedSpans));
+        } else if (all.isEmpty()) {
             page.put(
                     "problem",
                     "there have been no spans of a tenant with processors"
                             + " (overrides.defaults.metrics_generator.processors)");
         }
-        StatusText text = new StatusText(page);
+        GeneratorStatus text = new GeneratorStatus(page);
         all.forEach(text::add);
         return page;
     }
@@ -114,7 +119,8 @@ final class StatusText {
                 status,
                 status.series().memoryLimited(),
                 overflow,
-                "the memory for series is used up: the process needs more heap");
+                "the tenant's share of the memory for series is used up: raise the heap (-Xmx) or"
+                        + " set span_name_sanitization");
         status.labels()
                 .forEach(
                         (label, counts) ->
