@@ -23,8 +23,7 @@ public record RemoteWriteConfig(
         Secret bearerToken,
         String bearerTokenFile,
         Optional<Authorization> authorization,
-        Optional<Tls> tlsConfig,
-        Queue queueConfig,
+        @Key("oauth2") Optional<OAuth2> oauth2, @Key("sigv4") Optional<SigV4> sigv4, @Inline Proxy proxy, Optional<Tls> tlsConfig, Queue queueConfig,
         List<Relabel> writeRelabelConfigs,
         String protobufMessage,
         boolean followRedirects) {
@@ -39,6 +38,9 @@ public record RemoteWriteConfig(
                 s.secret("bearer_token"),
                 s.text("bearer_token_file"),
                 s.optional("authorization").map(Authorization::of),
+                s.optional("oauth2").map(OAuth2::of),
+                s.optional("sigv4").map(SigV4::of),
+                Proxy.of(s),
                 s.optional("tls_config").map(Tls::of),
                 Queue.of(s.section("queue_config")),
                 s.list("write_relabel_configs", Relabel::of),
@@ -65,6 +67,65 @@ public record RemoteWriteConfig(
         static Authorization of(Section s) {
             return new Authorization(
                     s.text("type"), s.secret("credentials"), s.text("credentials_file"));
+        }
+    }
+
+    /** Tokens by OAuth 2.0's client credentials grant. */
+    public record OAuth2(
+            String clientId,
+            Secret clientSecret,
+            String clientSecretFile,
+            List<String> scopes,
+            String tokenUrl,
+            Map<String, Secret> endpointParams,
+            @Inline Proxy proxy,
+            Optional<Tls> tlsConfig) {
+
+        static OAuth2 of(Section s) {
+            return new OAuth2(
+                    s.text("client_id"),
+                    s.secret("client_secret"),
+                    s.text("client_secret_file"),
+                    s.texts("scopes"),
+                    s.text("token_url"),
+                    s.secretMap("endpoint_params"),
+                    Proxy.of(s),
+                    s.optional("tls_config").map(Tls::of));
+        }
+    }
+
+    /** AWS Signature Version 4. The region and credentials default to those of the AWS SDK. */
+    public record SigV4(
+            String region,
+            String accessKey,
+            Secret secretKey,
+            String profile,
+            String roleArn,
+            String externalId,
+            String serviceName) {
+
+        static SigV4 of(Section s) {
+            return new SigV4(
+                    s.text("region"),
+                    s.text("access_key"),
+                    s.secret("secret_key"),
+                    s.text("profile"),
+                    s.text("role_arn"),
+                    s.text("external_id"),
+                    s.text("service_name"));
+        }
+    }
+
+    /**
+     * A forward proxy.
+     *
+     * @param proxyUrl may contain a password
+     * @param noProxy hosts, domains and CIDR ranges that are reached directly, with commas
+     */
+    public record Proxy(Secret proxyUrl, String noProxy, boolean proxyFromEnvironment) {
+
+        static Proxy of(Section s) {
+            return new Proxy(s.secret("proxy_url"), s.text("no_proxy"), s.bool("proxy_from_environment"));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.tempo.metricsgen.remotewrite;
 
+import com.linecorp.armeria.common.HttpHeaderNames;
+
 import io.tempo.core.config.RemoteWriteConfig;
 import io.tempo.core.config.schema.Secret;
 import io.tempo.core.files.FileFailure;
@@ -14,8 +16,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The header {@code Authorization}. Files are read for each request, so that a secret can be
- * replaced while the process runs. Thread-safe.
+ * Chooses a receiver's {@link Authenticator}. Files are read for each request, so that a secret can
+ * be replaced while the process runs.
  */
 final class Credentials {
 
@@ -25,21 +27,16 @@ final class Credentials {
         String value() throws IOException;
     }
 
-    /** Null if there is nothing to say. */
-    private final Source source;
-
-    private Credentials(Source source) {
-        this.source = source;
-    }
+    private Credentials() {}
 
     /**
-     * What is configured in one of the ways that there are.
+     * The one configured method of authentication.
      *
      * @param key of the receiver, for errors
      * @param urlUser user and password of the URL, which count if there is nothing else
      * @throws IOException if there is more than one way, or a file cannot be read
      */
-    static Credentials of(String key, RemoteWriteConfig config, Optional<String> urlUser)
+    static Authenticator of(String key, RemoteWriteConfig config, Optional<String> urlUser)
             throws IOException {
         List<Source> sources = new ArrayList<>();
         config.basicAuth()
@@ -73,37 +70,39 @@ final class Credentials {
                                             own.credentialsFile());
                             sources.add(() -> own.type() + " " + text.get());
                         });
-        if (sources.size() > 1) {
+        if (sources.size() + config.oauth2().stream().count() + config.sigv4().stream().count()
+                > 1) {
             throw new IOException(
                     key
                             + ": expected only one of basic_auth, bearer_token, bearer_token_file"
-                            + " and authorization");
+                            + ", authorization, oauth2 and sigv4");
+        }
+        if (config.oauth2().isPresent()) {
+            return new OAuth2Tokens(key + ".oauth2", config.oauth2().get(), config.remoteTimeout());
+        }
+        if (config.sigv4().isPresent()) {
+            return new SigV4Signer(key + ".sigv4", config.sigv4().get());
         }
         if (sources.isEmpty()) {
             urlUser.ifPresent(user -> sources.add(() -> basic(user)));
         }
-        Credentials credentials = new Credentials(sources.isEmpty() ? null : sources.getFirst());
-        credentials.header();
-        return credentials;
+        if (sources.isEmpty()) {
+            return (url, headers, body) -> {};
+        }
+        Source source = sources.getFirst();
+        // A file that cannot be read fails the start.
+        var _ = source.value();
+        return (url, headers, body) -> headers.set(HttpHeaderNames.AUTHORIZATION, source.value());
     }
 
-    private static String basic(String userAndPassword) {
+    static String basic(String userAndPassword) {
         return "Basic "
                 + Base64.getEncoder()
                         .encodeToString(userAndPassword.getBytes(StandardCharsets.UTF_8));
     }
 
-    /**
-     * The header's value; empty for none.
-     *
-     * @throws IOException naming the key whose file cannot be read
-     */
-    Optional<String> header() throws IOException {
-        return source == null ? Optional.empty() : Optional.of(source.value());
-    }
-
     /** A text of the configuration, or of a file that it names. */
-    private record Value(String key, Secret text, String file) {
+    record Value(String key, Secret text, String file) {
 
         String get() throws IOException {
             if (file.isEmpty()) {

@@ -1,29 +1,17 @@
 package io.tempo.metricsgen.remotewrite;
 
-import com.linecorp.armeria.client.ClientFactory;
-import com.linecorp.armeria.client.ClientFactoryBuilder;
-import com.linecorp.armeria.client.Endpoint;
-import com.linecorp.armeria.client.WebClient;
-import com.linecorp.armeria.client.WebClientBuilder;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
-import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
-import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpHeaders;
+import com.linecorp.armeria.common.HttpHeadersBuilder;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.RequestHeaders;
-import com.linecorp.armeria.common.RequestHeadersBuilder;
-import com.linecorp.armeria.common.SessionProtocol;
 
 import io.tempo.core.config.RemoteWriteConfig;
 import io.tempo.core.config.schema.Secret;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.BuildInfo;
-import io.tempo.core.server.ClientTls;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZonedDateTime;
@@ -58,11 +46,6 @@ final class Receiver implements AutoCloseable {
                     "user-agent",
                     "x-prometheus-remote-write-version");
 
-    /** More than collections are apart, so that connections last. */
-    private static final Duration IDLE = Duration.ofMinutes(2);
-
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
-    private static final long MOST_ANSWER_BYTES = 1 << 20;
     private static final int MOST_WORDS = 400;
 
     /** A receiver that asks for a longer pause gets this one. */
@@ -71,11 +54,10 @@ final class Receiver implements AutoCloseable {
     private final RemoteWriteConfig config;
     private final String name;
     private final ReceiverUrl url;
-    private final Credentials credentials;
+    private final Authenticator authenticator;
     private final boolean addTenant;
     private final Function<TenantId, Map<String, Secret>> tenantHeaders;
-    private final ClientFactory connections;
-    private final WebClient client;
+    private final Transport transport;
     private final List<RelabelRule> relabelling;
     private final Semaphore requests;
     private final LogPace failures = new LogPace();
@@ -85,20 +67,19 @@ final class Receiver implements AutoCloseable {
             RemoteWriteConfig config,
             String name,
             ReceiverUrl url,
-            Credentials credentials,
+            Authenticator authenticator,
             List<RelabelRule> relabelling,
             boolean addTenant,
             Function<TenantId, Map<String, Secret>> tenantHeaders,
-            ClientFactory connections) {
+            Transport transport) {
         this.config = config;
         this.name = name;
         this.url = url;
-        this.credentials = credentials;
+        this.authenticator = authenticator;
         this.relabelling = relabelling;
         this.addTenant = addTenant;
         this.tenantHeaders = tenantHeaders;
-        this.connections = connections;
-        this.client = client(config, url, connections);
+        this.transport = transport;
         this.requests = new Semaphore(config.queueConfig().maxShards());
     }
 
@@ -124,11 +105,7 @@ final class Receiver implements AutoCloseable {
                         key + ".headers: " + header + " belongs to the protocol and cannot be set");
             }
         }
-        ClientFactoryBuilder connections =
-                ClientFactory.builder().connectTimeout(CONNECT_TIMEOUT).idleTimeout(IDLE);
-        if (config.tlsConfig().isPresent()) {
-            ClientTls.apply(key + ".tls_config", config.tlsConfig().get(), connections);
-        }
+
         return new Receiver(
                 config,
                 config.name().isEmpty() ? String.valueOf(position) : config.name(),
@@ -137,7 +114,8 @@ final class Receiver implements AutoCloseable {
                 relabelling(key, config),
                 addTenant,
                 tenantHeaders,
-                connections.build());
+                new Transport(
+                        key, url, config.tlsConfig(), config.proxy(), config.remoteTimeout()));
     }
 
     private static List<RelabelRule> relabelling(String key, RemoteWriteConfig config)
@@ -155,33 +133,6 @@ final class Receiver implements AutoCloseable {
         return RESERVED.contains(header.toLowerCase(Locale.ROOT));
     }
 
-    private static WebClient client(
-            RemoteWriteConfig config, ReceiverUrl url, ClientFactory connections) {
-        WebClientBuilder builder =
-                WebClient.builder(
-                                url.isTls() ? SessionProtocol.H1 : SessionProtocol.H1C,
-                                Endpoint.of(url.host(), url.port()))
-                        .factory(connections)
-                        .writeTimeout(config.remoteTimeout())
-                        .responseTimeout(config.remoteTimeout())
-                        .maxResponseLength(MOST_ANSWER_BYTES);
-        config.tlsConfig()
-                .map(RemoteWriteConfig.Tls::serverName)
-                .filter(name -> !name.isEmpty())
-                .ifPresent(name -> builder.endpointRemapper(server -> named(name, server)));
-        return builder.build();
-    }
-
-    /** The server under the name that its certificate must have. */
-    private static Endpoint named(String name, Endpoint server) {
-        try {
-            return Endpoint.of(name, server.port())
-                    .withIpAddr(InetAddress.getByName(server.host()).getHostAddress());
-        } catch (UnknownHostException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
     /**
      * Sends a request once.
      *
@@ -189,17 +140,13 @@ final class Receiver implements AutoCloseable {
      */
     Answer send(TenantId tenant, RequestFormat format, byte[] body) {
         try {
-            RequestHeaders headers = headers(tenant, format);
-            AggregatedHttpResponse response =
-                    client.blocking().execute(headers, HttpData.wrap(body));
+            AggregatedHttpResponse response = post(url, tenant, format, body);
             Optional<ReceiverUrl> moved = moved(response);
             if (moved.isPresent()) {
-                response =
-                        client(config, moved.get(), connections)
-                                .blocking()
-                                .execute(
-                                        headers.toBuilder().path(moved.get().path()).build(),
-                                        HttpData.wrap(body));
+                response = post(moved.get(), tenant, format, body);
+            }
+            if (response.status().equals(HttpStatus.UNAUTHORIZED) && authenticator.renew()) {
+                response = post(moved.orElse(url), tenant, format, body);
             }
             return answer(response, format);
         } catch (Exception e) {
@@ -229,9 +176,10 @@ final class Receiver implements AutoCloseable {
         return moved.host().equals(url.host()) ? Optional.of(moved) : Optional.empty();
     }
 
-    private RequestHeaders headers(TenantId tenant, RequestFormat format) throws IOException {
-        RequestHeadersBuilder headers = RequestHeaders.builder(HttpMethod.POST, url.path());
-        credentials.header().ifPresent(value -> headers.set(HttpHeaderNames.AUTHORIZATION, value));
+    private AggregatedHttpResponse post(
+            ReceiverUrl to, TenantId tenant, RequestFormat format, byte[] body) throws IOException {
+        HttpHeadersBuilder headers = HttpHeaders.builder();
+        authenticator.authenticate(to, headers, body);
         if (addTenant && !tenant.equals(TenantId.SINGLE_TENANT)) {
             headers.set(TENANT, tenant.value());
         }
@@ -244,11 +192,11 @@ final class Receiver implements AutoCloseable {
                                 headers.set(header, value.value());
                             }
                         });
-        return headers.set(HttpHeaderNames.CONTENT_ENCODING, "snappy")
+        headers.set(HttpHeaderNames.CONTENT_ENCODING, "snappy")
                 .set(HttpHeaderNames.CONTENT_TYPE, format.contentType)
                 .set(HttpHeaderNames.USER_AGENT, "tempo/" + BuildInfo.current().version())
-                .set("X-Prometheus-Remote-Write-Version", format.version)
-                .build();
+                .set("X-Prometheus-Remote-Write-Version", format.version);
+        return transport.post(to, headers.build(), body);
     }
 
     private Answer answer(AggregatedHttpResponse response, RequestFormat format) {
@@ -354,6 +302,7 @@ final class Receiver implements AutoCloseable {
     /** Breaks off requests that are under way. */
     @Override
     public void close() {
-        connections.close();
+        transport.close();
+        authenticator.close();
     }
 }

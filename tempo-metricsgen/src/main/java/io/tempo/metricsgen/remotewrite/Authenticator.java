@@ -1,0 +1,24 @@
+package io.tempo.metricsgen.remotewrite;
+
+import com.linecorp.armeria.common.HttpHeadersBuilder;
+
+import java.io.IOException;
+
+/** Adds proof of identity to the requests to one receiver. Thread-safe. */
+interface Authenticator extends AutoCloseable {
+
+    /**
+     * Sets the headers for one attempt.
+     *
+     * @throws IOException if credentials cannot be had now; the request is retried later
+     */
+    void authenticate(ReceiverUrl url, HttpHeadersBuilder headers, byte[] body) throws IOException;
+
+    /** Notes that the receiver answered 401; true if another attempt would use new credentials. */
+    default boolean renew() {
+        return false;
+    }
+
+    @Override
+    default void close() {}
+}

@@ -1,0 +1,179 @@
+package io.tempo.metricsgen.remotewrite;
+
+import com.linecorp.armeria.client.ClientFactory;
+import com.linecorp.armeria.client.ClientFactoryBuilder;
+import com.linecorp.armeria.client.Endpoint;
+import com.linecorp.armeria.client.WebClient;
+import com.linecorp.armeria.client.WebClientBuilder;
+import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpHeaders;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import com.linecorp.armeria.common.SessionProtocol;
+
+import io.tempo.core.config.RemoteWriteConfig;
+import io.tempo.core.server.ClientTls;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Posts to one server over HTTP/1.1, with its TLS settings and proxy. Thread-safe. */
+final class Transport implements AutoCloseable {
+
+    /** Longer than collections are apart, so that connections are reused. */
+    private static final Duration IDLE = Duration.ofMinutes(2);
+
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
+    private static final long MOST_RESPONSE_BYTES = 1 << 20;
+
+    private final Duration timeout;
+    private final String serverName;
+    private final ClientFactory connections;
+    private final Optional<ForwardProxy> proxy;
+
+    /**
+     * For plain HTTP through a plain HTTP proxy, else null. Armeria only tunnels, and proxies
+     * usually allow tunnels to port 443 alone.
+     */
+    private final HttpClient forwarding;
+
+    /**
+     * Makes no connection yet.
+     *
+     * @param key of the block with these settings, for errors
+     * @param timeout of a request; zero for none
+     * @throws IOException naming the key that cannot be used
+     */
+    Transport(
+            String key,
+            ReceiverUrl url,
+            Optional<RemoteWriteConfig.Tls> tls,
+            RemoteWriteConfig.Proxy proxyConfig,
+            Duration timeout)
+            throws IOException {
+        this.timeout = timeout;
+        serverName = tls.map(RemoteWriteConfig.Tls::serverName).orElse("");
+        proxy = ForwardProxy.of(key, proxyConfig, url, System.getenv());
+        ClientFactoryBuilder builder =
+                ClientFactory.builder().connectTimeout(CONNECT_TIMEOUT).idleTimeout(IDLE);
+        if (tls.isPresent()) {
+            ClientTls.apply(key + ".tls_config", tls.get(), builder);
+        }
+        proxy.ifPresent(through -> builder.proxyConfig(through.tunnel()));
+        connections = builder.build();
+        // java.net.URI knows no host with an underscore.
+        forwarding =
+                proxy.filter(
+                                through ->
+                                        !through.socks()
+                                                && !through.url().isTls()
+                                                && !url.isTls()
+                                                && !url.host().contains("_"))
+                        .map(Transport::forwardingClient)
+                        .orElse(null);
+    }
+
+    private static HttpClient forwardingClient(ForwardProxy proxy) {
+        return HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .connectTimeout(CONNECT_TIMEOUT)
+                .proxy(
+                        ProxySelector.of(
+                                InetSocketAddress.createUnresolved(
+                                        proxy.url().host(), proxy.url().port())))
+                .build();
+    }
+
+    /**
+     * Posts once, and follows no redirect.
+     *
+     * @param url on the host that this transport was made for
+     * @throws IOException or a {@link RuntimeException} of Armeria if there is no response
+     */
+    AggregatedHttpResponse post(ReceiverUrl url, HttpHeaders headers, byte[] body)
+            throws IOException {
+        if (forwarding != null && !url.isTls()) {
+            return forward(url, headers, body);
+        }
+        WebClientBuilder client =
+                WebClient.builder(
+                                url.isTls() ? SessionProtocol.H1 : SessionProtocol.H1C,
+                                Endpoint.of(url.host(), url.port()))
+                        .factory(connections)
+                        .writeTimeout(timeout)
+                        .responseTimeout(timeout)
+                        .maxResponseLength(MOST_RESPONSE_BYTES);
+        if (!serverName.isEmpty()) {
+            client.endpointRemapper(this::named);
+        }
+        return client.build()
+                .blocking()
+                .execute(
+                        RequestHeaders.builder(HttpMethod.POST, url.path()).add(headers).build(),
+                        HttpData.wrap(body));
+    }
+
+    /** The server under the name that its certificate must have. */
+    private Endpoint named(Endpoint server) {
+        try {
+            return Endpoint.of(serverName, server.port())
+                    .withIpAddr(InetAddress.getByName(server.host()).getHostAddress());
+        } catch (UnknownHostException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private AggregatedHttpResponse forward(ReceiverUrl url, HttpHeaders headers, byte[] body)
+            throws IOException {
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(URI.create(url.toString()))
+                        .POST(HttpRequest.BodyPublishers.ofByteArray(body));
+        if (timeout.isPositive()) {
+            request.timeout(timeout);
+        }
+        headers.forEach((name, value) -> request.header(name.toString(), value));
+        proxy.flatMap(through -> through.url().user())
+                .ifPresent(
+                        user ->
+                                request.header(
+                                        HttpHeaderNames.PROXY_AUTHORIZATION.toString(),
+                                        Credentials.basic(user)));
+        try {
+            HttpResponse<byte[]> response =
+                    forwarding.send(
+                            request.build(),
+                            HttpResponse.BodyHandlers.limiting(
+                                    HttpResponse.BodyHandlers.ofByteArray(), MOST_RESPONSE_BYTES));
+            ResponseHeadersBuilder received = ResponseHeaders.builder(response.statusCode());
+            response.headers().map().forEach(received::add);
+            return AggregatedHttpResponse.of(received.build(), HttpData.wrap(response.body()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException();
+        }
+    }
+
+    /** Aborts requests that are under way. */
+    @Override
+    public void close() {
+        connections.close();
+        if (forwarding != null) {
+            forwarding.shutdownNow();
+        }
+    }
+}
