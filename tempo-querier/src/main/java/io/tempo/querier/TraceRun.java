@@ -1,5 +1,6 @@
 package io.tempo.querier;
 
+import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.SpanColumns;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.stream.Stream;
 
 /** The places that one job asks for traces, one after the other. For one thread. */
 final class TraceRun {
@@ -43,6 +45,9 @@ final class TraceRun {
     private final Unreadable unreadable = new Unreadable();
     private boolean isFiltered;
 
+    /** Where spans begin that were left out of a place's {@link SpanPage}. */
+    private final List<Span> skipped = new ArrayList<>();
+
     TraceRun(Task.OfTraces<?> task, JobControl control) {
         this.task = task;
         this.control = control;
@@ -50,10 +55,18 @@ final class TraceRun {
                 switch (task) {
                     case Task.FindTraces _, Task.ReadOutline _ -> new TraceCombiner(0);
                     case Task.ReadTrace read ->
-                            new TraceCombiner(
-                                    Math.min(read.maxBytes(), forSpans(control.maxAnswerBytes())),
-                                    read.begin());
+                            new TraceCombiner(maxBytes(read), read.begin());
                 };
+    }
+
+    private long maxBytes(Task.ReadTrace read) {
+        long ofMessage = forSpans(control.maxAnswerBytes());
+        return read.maxBytes() > 0 ? Math.min(read.maxBytes(), ofMessage) : ofMessage;
+    }
+
+    /** The position of the oldest span that is not in the answer. */
+    private Optional<Span> next() {
+        return Stream.concat(skipped.stream(), spans.end().stream()).min(TraceCombiner.OLDEST_FIRST);
     }
 
     /** A message has something around the spans, such as what could not be read. */
@@ -82,7 +95,7 @@ final class TraceRun {
                 switch (task) {
                     case Task.FindTraces find -> new Answer.Places(places);
                     case Task.ReadTrace read ->
-                            new Answer.Spans(spans.part(), spans.end(), isFiltered);
+                            new Answer.Spans(spans.part(), next(), isFiltered);
                     case Task.ReadOutline read -> {
                         outline.arrange(Integer.MAX_VALUE);
                         yield outline.from(
@@ -135,7 +148,7 @@ final class TraceRun {
                 }
                 case Task.ReadTrace read ->
                         look.at(read.id(), Wanted.SPANS)
-                                .ifPresent(part -> add(part, read.filter()));
+                                .ifPresent(part -> add(part, read));
                 case Task.ReadOutline read -> {
                     // A filter may ask for any attribute.
                     boolean isBare = read.filter() == SpanFilter.ALL;
@@ -148,7 +161,8 @@ final class TraceRun {
         }
     }
 
-    private void add(Part part, SpanFilter filter) {
+    private void add(Part part, Task.ReadTrace read) {
+        SpanFilter filter = read.filter();
         TraceLayout layout = TraceLayout.of(part.spans);
         int[] wanted = Arrays.copyOf(layout.spans, layout.spanCount);
         if (filter != SpanFilter.ALL) {
@@ -156,6 +170,9 @@ final class TraceRun {
             wanted = Arrays.stream(wanted).filter(matches::get).toArray();
             isFiltered |= wanted.length < layout.spanCount;
         }
+        SpanPage page = SpanPage.of(part.spans, wanted, read.begin(), maxBytes(read));
+        page.next().ifPresent(skipped::add);
+        wanted = page.spans();
         if (wanted.length > 0) {
             spans.add(TraceEncoder.toTrace(part.spans, wanted, 0, wanted.length));
         }

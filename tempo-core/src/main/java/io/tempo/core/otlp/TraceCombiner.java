@@ -35,6 +35,10 @@ public final class TraceCombiner {
             Comparator.comparing(Span::getStartTimeUnixNano, Long::compareUnsigned)
                     .thenComparing(Span::getSpanId, ByteString.unsignedLexicographicalComparator());
 
+    /** The order in which spans are kept, and of {@link #end} positions. */
+    public static final Comparator<Span> OLDEST_FIRST =
+            BY_START_AND_ID.thenComparing(Span::getKindValue);
+
     /** Where a trace begins. */
     public static final Span BEGINNING = Span.getDefaultInstance();
 

@@ -29,7 +29,7 @@ record TraceCut(List<ResourceSpans.Builder> resources, long bytes, Span end) {
 
     /** The order in which spans stay. */
     static final Comparator<Span> OLDEST_FIRST =
-            TraceCombiner.BY_START_AND_ID.thenComparing(Span::getKindValue);
+            TraceCombiner.OLDEST_FIRST;
 
     /** A span, and the groups that it brings along. */
     private record Place(Span span, ResourceSpans.Builder resource, ScopeSpans scope) {}

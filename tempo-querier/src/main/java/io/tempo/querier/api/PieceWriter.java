@@ -3,8 +3,6 @@ package io.tempo.querier.api;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpResponseWriter;
-import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 
 import java.util.concurrent.CompletableFuture;
@@ -30,11 +28,12 @@ final class PieceWriter {
     /**
      * The answer.
      *
-     * @param content writes it, in a thread of its own
+     * @param content writes it, in a thread of its own; a {@link CompletionException} aborts the
+     *     response quietly
      */
-    static HttpResponse response(MediaType type, Consumer<PieceWriter> content) {
+    static HttpResponse response(ResponseHeaders headers, Consumer<PieceWriter> content) {
         HttpResponseWriter response = HttpResponse.streaming();
-        response.write(ResponseHeaders.builder(HttpStatus.OK).contentType(type).build());
+        response.write(headers);
         Thread.ofVirtual()
                 .name("pieces")
                 .start(

@@ -31,6 +31,7 @@ public final class ProtoJson {
 
     private final StringBuilder out;
     private final boolean quickly;
+    private Runnable afterElement = () -> {};
 
     private ProtoJson(StringBuilder out, boolean quickly) {
         this.out = out;
@@ -42,6 +43,17 @@ public final class ProtoJson {
         StringBuilder out = new StringBuilder(1024);
         new ProtoJson(out, true).message(message);
         return out.toString();
+    }
+
+    /**
+     * Appends a large message.
+     *
+     * @param afterElement called after elements of lists; may take the text out of {@code out}
+     */
+    static void append(StringBuilder out, Message message, Runnable afterElement) {
+        ProtoJson json = new ProtoJson(out, true);
+        json.afterElement = afterElement;
+        json.message(message);
     }
 
     /** The same text, all of it written by descriptors. */
@@ -100,6 +112,7 @@ public final class ProtoJson {
                 out.append(',');
             }
             value(values.get(i), field);
+            afterElement.run();
         }
         out.append(']');
     }

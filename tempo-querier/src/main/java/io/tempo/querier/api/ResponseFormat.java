@@ -78,11 +78,16 @@ enum ResponseFormat {
 
     /** An answer of some type, and what it is without. */
     static HttpResponse response(MediaType type, HttpData body, List<String> unreadable) {
+        return HttpResponse.of(headers(type, unreadable), body);
+    }
+
+    /** The headers of an answer of some type, with what it is without. */
+    static ResponseHeaders headers(MediaType type, List<String> unreadable) {
         ResponseHeadersBuilder headers = ResponseHeaders.builder(HttpStatus.OK).contentType(type);
         if (!unreadable.isEmpty()) {
             headers.set(PARTIAL_HEADER, headerText(unreadable));
         }
-        return HttpResponse.of(headers.build(), body);
+        return headers.build();
     }
 
     private static String headerText(List<String> lines) {

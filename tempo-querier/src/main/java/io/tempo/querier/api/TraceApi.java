@@ -5,6 +5,7 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.util.TimeoutMode;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
@@ -12,7 +13,6 @@ import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.PartialStatus;
-import io.tempo.core.tempopb.Trace;
 import io.tempo.core.tempopb.TraceByIDMetrics;
 import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.querier.frontend.Caller;
@@ -24,6 +24,7 @@ import io.tempo.querier.frontend.TraceLookup;
 import io.tempo.querier.frontend.TraceQuery;
 import io.tempo.querier.job.SpanFilter;
 
+import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +41,11 @@ final class TraceApi {
     private static final String UNREADABLE =
             "A block could not be read, the trace may be incomplete: ";
 
-    private static final String RESOURCE_SPANS = "\"resourceSpans\"";
+    private static final String FILTERED =
+            "Trace filtered, only a subset of spans matching the filter is returned";
+
+    /** Larger traces are streamed; encoded. */
+    private static final int MAX_UNSTREAMED_BYTES = 1 << 20;
 
     private final QueryFrontend frontend;
     private final QueryFrontendConfig config;
@@ -82,63 +87,115 @@ final class TraceApi {
             missing.add(tooLarge(query));
         }
         missing.addAll(answer.unreadable());
-        Trace trace = trace(answer.trace());
-        ResponseFormat format = ResponseFormat.of(request.headers());
-        if (format == ResponseFormat.PROTOBUF) {
-            return format.response(trace, missing);
-        }
-        String json = ProtoJson.print(trace);
-        int at = json.indexOf(RESOURCE_SPANS);
-        String renamed =
-                at < 0
-                        ? json
-                        : json.substring(0, at)
-                                + "\"batches\""
-                                + json.substring(at + RESOURCE_SPANS.length());
-        return format.response(HttpData.ofUtf8(renamed), missing);
+        return respond(ctx, caller, query, SpanFilter.ALL, answer, TraceBody.Version.V1, missing);
     }
 
     /** The second version: always 200; what is missing from the trace is said beside it. */
     HttpResponse v2(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
             throws Exception {
-        TraceByIDResponse response =
-                v2(ctx.pathParam(ID), new Parameters(ctx.queryParams()), Caller.of(ctx, tenants));
-        return LlmFormat.isAskedFor(request.headers())
-                ? LlmFormat.response(LlmFormat.trace(response), List.of())
-                : ResponseFormat.of(request.headers()).response(response);
+        Parameters parameters = new Parameters(ctx.queryParams());
+        Caller caller = Caller.of(ctx, tenants);
+        String id = ctx.pathParam(ID);
+        if (LlmFormat.isAskedFor(request.headers())) {
+            return LlmFormat.response(LlmFormat.trace(v2(id, parameters, caller)), List.of());
+        }
+        TraceQuery query = query(id, parameters, tenants);
+        Optional<TraceFilter> filter = TraceFilter.parse(parameters);
+        if (filter.filter(TraceFilter::keepsRelatives).isPresent()) {
+            return ResponseFormat.of(request.headers()).response(v2(id, parameters, caller));
+        }
+        SpanFilter wanted = filter.map(TraceFilter::filter).orElse(SpanFilter.ALL);
+        TraceAnswer answer = find(caller, query, wanted);
+        return respond(ctx, caller, query, wanted, answer, TraceBody.Version.V2, List.of());
     }
 
-    /** The second version's answer; a trace without spans if there is none. */
+    private HttpResponse respond(
+            ServiceRequestContext ctx,
+            Caller caller,
+            TraceQuery query,
+            SpanFilter filter,
+            TraceAnswer answer,
+            TraceBody.Version version,
+            List<String> missing) {
+        ResponseFormat format = ResponseFormat.of(ctx.request().headers());
+        if (answer.rest().isEmpty() && answer.trace().getSerializedSize() <= MAX_UNSTREAMED_BYTES) {
+            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+            TraceBody body =
+                    new TraceBody(format, version, piece -> bytes.writeBytes(piece.array()));
+            body.add(answer.trace());
+            body.finish(withoutTrace(messages(query, answer)).build());
+            return format.response(HttpData.wrap(bytes.toByteArray()), missing);
+        }
+        long timeoutMillis = ctx.requestTimeoutMillis();
+        TraceStream.Pages pages =
+                rest -> {
+                    // The timeout is for a page: a large download may take as long as it moves.
+                    if (timeoutMillis > 0) {
+                        ctx.setRequestTimeoutMillis(TimeoutMode.SET_FROM_NOW, timeoutMillis);
+                    }
+                    return find(caller, rest, filter);
+                };
+        return new TraceStream(query, answer, pages).response(format, version, missing);
+    }
+
+    /**
+     * The second version's answer in memory; a trace without spans if there is none. A trace that
+     * is too large for that is cut to its oldest spans.
+     */
     TraceByIDResponse v2(String id, Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         TraceQuery query = query(id, parameters, caller.tenants());
+        long wholeBytes = frontend.maxWholeTraceBytes();
+        boolean isMemoryBound = query.maxBytes() == 0 || query.maxBytes() > wholeBytes;
         Optional<TraceFilter> filter = TraceFilter.parse(parameters);
         Optional<TraceFilter> relatives = filter.filter(TraceFilter::keepsRelatives);
         SpanFilter wanted =
                 filter.isPresent() && relatives.isEmpty() ? filter.get().filter() : SpanFilter.ALL;
-        TraceAnswer answer = find(caller, query, wanted);
+        TraceAnswer answer =
+                find(caller, isMemoryBound ? query.withMaxBytes(wholeBytes) : query, wanted);
+        List<String> messages = messages(query, answer);
+        if (answer.tooLarge() && isMemoryBound) {
+            messages.set(
+                    0,
+                    "only the oldest "
+                            + wholeBytes
+                            + " bytes of the trace fit into memory for this kind of request;"
+                            + " /api/v2/traces/"
+                            + query.id().toHex()
+                            + " returns all spans as JSON or protobuf");
+        }
+        TracesData trace = answer.trace();
+        if (relatives.isPresent() && trace.getResourceSpansCount() > 0) {
+            Optional<TracesData> kept = relatives.get().apply(trace);
+            kept.ifPresent(some -> messages.add(answer.tooLarge() ? 1 : 0, FILTERED));
+            trace = kept.orElse(trace);
+        }
+        return withoutTrace(messages).setTrace(TraceBody.trace(trace)).build();
+    }
+
+    /** What an answer lacks, in the second version's words. */
+    static List<String> messages(TraceQuery query, TraceAnswer answer) {
         List<String> messages = new ArrayList<>();
         if (answer.tooLarge()) {
             messages.add(tooLarge(query));
         }
-        TracesData trace = answer.trace();
-        if (relatives.isPresent() && trace.getResourceSpansCount() > 0) {
-            trace = relatives.get().apply(trace);
-        }
-        if (answer.isFiltered() || trace != answer.trace()) {
-            messages.add("Trace filtered, only a subset of spans matching the filter is returned");
+        if (answer.isFiltered()) {
+            messages.add(FILTERED);
         }
         for (String unreadable : answer.unreadable()) {
             messages.add(UNREADABLE + unreadable);
         }
+        return messages;
+    }
+
+    /** The fields of the second version's answer that follow the trace. */
+    static TraceByIDResponse.Builder withoutTrace(List<String> messages) {
         TraceByIDResponse.Builder response =
-                TraceByIDResponse.newBuilder()
-                        .setTrace(trace(trace))
-                        .setMetrics(TraceByIDMetrics.getDefaultInstance());
+                TraceByIDResponse.newBuilder().setMetrics(TraceByIDMetrics.getDefaultInstance());
         if (!messages.isEmpty()) {
             response.setStatus(PartialStatus.PARTIAL).setMessage(String.join("; ", messages));
         }
-        return response.build();
+        return response;
     }
 
     /**
@@ -161,7 +218,7 @@ final class TraceApi {
         }
         ResponseFormat format = ResponseFormat.of(request.headers());
         return PieceWriter.response(
-                format.type(),
+                ResponseFormat.headers(format.type(), List.of()),
                 pieces -> {
                     switch (format) {
                         case JSON -> OutlineJson.write(found.outline(), missing, pieces);
@@ -188,10 +245,6 @@ final class TraceApi {
                 query.id().toHex(),
                 config.apiTimeout(),
                 Explanation.NONE);
-    }
-
-    private static Trace trace(TracesData data) {
-        return Trace.newBuilder().addAllResourceSpans(data.getResourceSpansList()).build();
     }
 
     private TraceQuery query(String text, Parameters parameters, List<TenantId> tenants)

@@ -52,8 +52,8 @@ record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
         return ancestorDepth != 0 || descendantDepth != 0;
     }
 
-    /** The trace with only the spans that are kept; the same object if all are. */
-    TracesData apply(TracesData trace) {
+    /** The trace with only the spans that are kept; empty if all are. */
+    Optional<TracesData> apply(TracesData trace) {
         SpanColumns columns = TraceColumns.of(trace);
         BitSet matches = filter.matches(columns, () -> false);
         int[] parents = parents(columns);
@@ -61,9 +61,9 @@ record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
         addAncestors(keep, parents, matches);
         addDescendants(keep, parents, matches);
         if (keep.cardinality() == columns.spanCount) {
-            return trace;
+            return Optional.empty();
         }
-        return pruned(trace, keep);
+        return Optional.of(pruned(trace, keep));
     }
 
     private static int[] parents(SpanColumns columns) {

@@ -47,7 +47,7 @@ public final class QueryFrontend {
     private final SourceOpener opener;
     private final JobQueue queue;
     private final QueryFrontendConfig config;
-    private final MemoryBudget answers;
+    private final AnswerMemory answers;
     private final QueryJournal journal;
     private final TraceLookup traces;
 
@@ -71,7 +71,7 @@ public final class QueryFrontend {
         this.opener = new SourceOpener(recent, blocks, clock);
         this.queue = queue;
         this.config = config;
-        this.answers = answers;
+        this.answers = new AnswerMemory(answers);
         this.journal = new QueryJournal(config, metrics);
         this.traces = new TraceLookup(queue, config, compactedBlocksReadable, clock);
     }
@@ -290,7 +290,10 @@ public final class QueryFrontend {
         return soFar.get();
     }
 
-    /** The spans that match of a trace, from all places that hold parts of it. */
+    /**
+     * The spans that match of a trace, from all places that hold parts of it. Unless its limit is at
+     * most {@link #maxWholeTraceBytes}, a large trace comes in {@linkplain TraceAnswer#rest pages}.
+     */
     public TraceAnswer findTrace(QueryContext query, TraceQuery trace, SpanFilter filter)
             throws InterruptedException {
         return answer(query, session -> traces.find(session, trace, filter));
@@ -318,8 +321,13 @@ public final class QueryFrontend {
         return Math.max(1, config.maxRetries());
     }
 
+    /** The encoded size of the largest trace that one answer can hold. */
+    public long maxWholeTraceBytes() {
+        return TraceLookup.maxWholeBytes(maxAnswerBytes());
+    }
+
     /** The most memory that one answer may take. */
     public long maxAnswerBytes() {
-        return answers.limit() / 2;
+        return answers.maxAnswerBytes();
     }
 }

@@ -2,7 +2,6 @@ package io.tempo.querier.frontend;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.core.search.AnswerTooLargeException;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.querier.job.JobWork;
 
 import java.util.ArrayList;
@@ -11,7 +10,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
@@ -29,7 +27,7 @@ final class QuerySession implements AutoCloseable {
     private final QueryContext query;
     private final SourceOpener opener;
     private final JobQueue.Admission admission;
-    private final MemoryBudget answers;
+    private final AnswerMemory answers;
     private final QueryJournal journal;
     private final List<Sources> sources = new ArrayList<>();
     private final TreeSet<String> missing = new TreeSet<>();
@@ -45,7 +43,7 @@ final class QuerySession implements AutoCloseable {
             QueryContext query,
             SourceOpener opener,
             JobQueue.Admission admission,
-            MemoryBudget answers,
+            AnswerMemory answers,
             QueryJournal journal) {
         this.query = query;
         this.opener = opener;
@@ -64,7 +62,7 @@ final class QuerySession implements AutoCloseable {
             QueryContext query,
             SourceOpener opener,
             JobQueue queue,
-            MemoryBudget answers,
+            AnswerMemory answers,
             QueryJournal journal) {
         QuerySession session =
                 new QuerySession(
@@ -172,7 +170,7 @@ final class QuerySession implements AutoCloseable {
 
     /** The most memory that the answer may take. */
     long maxBytes() {
-        return answers.limit() / 2;
+        return answers.maxAnswerBytes();
     }
 
     /**
@@ -202,11 +200,11 @@ final class QuerySession implements AutoCloseable {
                                     + " bytes of memory that one may: ask for fewer traces, fewer"
                                     + " spans of each, or fewer series"));
         }
-        if (!answers.tryAcquire(bytes - held)) {
+        if (!answers.tryAcquire(query.tenantName(), bytes - held)) {
             throw failed(
                     new QueueFullException(
-                            "the answers of other queries take all the memory that there is for"
-                                    + " them: try again later, or ask for less"));
+                            "the answers of other queries use all memory that is available to this"
+                                    + " tenant: try again later, or ask for less"));
         }
         held = bytes;
     }
@@ -234,8 +232,9 @@ final class QuerySession implements AutoCloseable {
     }
 
     /** In one form or another the answer is in memory until the client has it. */
-    private static void giveBack(CompletionStage<?> answered, MemoryBudget answers, long bytes) {
-        answered.whenComplete((done, failed) -> answers.release(bytes));
+    private static void giveBack(QueryContext query, AnswerMemory answers, long bytes) {
+        String tenant = query.tenantName();
+        query.answered().whenComplete((done, failed) -> answers.release(tenant, bytes));
     }
 
     @Override
@@ -246,7 +245,7 @@ final class QuerySession implements AutoCloseable {
             journal.ended(query, work, retried, failure);
         } finally {
             closeSources();
-            giveBack(query.answered(), answers, held);
+            giveBack(query, answers, held);
             admission.close();
         }
     }

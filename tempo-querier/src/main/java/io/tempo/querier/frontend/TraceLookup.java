@@ -1,7 +1,6 @@
 package io.tempo.querier.frontend;
 
 import io.opentelemetry.proto.trace.v1.Span;
-import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.jobs.SpanPlace;
@@ -28,6 +27,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -59,23 +59,44 @@ public final class TraceLookup {
         this.clock = clock;
     }
 
-    /** The spans that match of a trace, from everywhere that the query names. */
+    /**
+     * The spans that match of a trace, from everywhere that the query names. A trace that may be
+     * too large for one answer comes in pages, the oldest spans first. The first page holds memory
+     * until the client has all, and the later ones use that, so that none is refused halfway.
+     */
     TraceAnswer find(QuerySession session, TraceQuery query, SpanFilter filter)
             throws InterruptedException {
-        Found found =
-                read(
-                        session,
-                        query.id(),
-                        filter,
-                        shards(session, query),
-                        query.maxBytes(),
-                        bytes -> session.hold(Answer.Spans.memoryBytes(bytes)));
+        long wholeBytes = maxWholeBytes(session.maxBytes());
+        boolean isFirst = query.begin().equals(TraceCombiner.BEGINNING);
+        boolean isPaged =
+                query.maxBytes() == 0 || query.maxBytes() > (isFirst ? wholeBytes : wholeBytes / 2);
+        long pageBytes = isPaged ? Math.max(1, wholeBytes / 2) : query.maxBytes();
+        LongConsumer hold =
+                bytes -> {
+                    if (isFirst) {
+                        session.hold(Answer.Spans.memoryBytes(Math.min(bytes, pageBytes)));
+                    }
+                };
+        TraceCombiner spans = new TraceCombiner(pageBytes, query.begin());
+        boolean isFiltered =
+                read(session, query.withMaxBytes(pageBytes), filter, shards(session, query), spans, hold);
+        Optional<TraceQuery> rest = Optional.empty();
+        if (spans.partial() && isPaged && (query.maxBytes() == 0 || spans.bytes() < query.maxBytes())) {
+            hold.accept(pageBytes);
+            rest = spans.end().map(next -> query.from(next, spans.bytes()));
+        }
         return new TraceAnswer(
-                found.trace(),
-                found.isCut(),
-                found.isFiltered(),
+                spans.result(),
+                spans.partial() && rest.isEmpty(),
+                isFiltered,
                 session.work().unreadable(),
-                session.work());
+                session.work(),
+                rest);
+    }
+
+    /** The encoded size of the largest trace that fits into an answer of so much memory. */
+    static long maxWholeBytes(long memoryBytes) {
+        return memoryBytes / Answer.Spans.memoryBytes(1);
     }
 
     /** Where the query says that the trace may be. */
@@ -205,43 +226,37 @@ public final class TraceLookup {
         return having;
     }
 
-    /**
-     * A trace as it was found.
-     *
-     * @param isCut whether it would have been too large
-     * @param isFiltered whether it has spans that were not wanted
-     */
-    record Found(TracesData trace, boolean isCut, boolean isFiltered) {}
-
     /** A place to go on reading at. */
     private record Rest(TraceShard shard, Span begin) {}
 
     /**
-     * Reads a trace, the oldest spans first, until it is whole or as large as it may be.
+     * Reads a trace, the oldest spans first, until it is whole or the combiner is full.
      *
+     * @param query its id, its beginning, and the limit of the combiner
      * @param filter which of its spans are wanted; the others do not count
-     * @param maxBytes how large it may be, encoded; beyond it is cut. 0: no limit
      * @param hold told how large it is by now; may refuse
+     * @return whether the trace has spans that were not wanted
      */
-    Found read(
+    boolean read(
             QuerySession session,
-            TraceId id,
+            TraceQuery query,
             SpanFilter filter,
             List<TraceShard> shards,
-            long maxBytes,
+            TraceCombiner combiner,
             LongConsumer hold)
             throws InterruptedException {
-        TraceCombiner combiner = new TraceCombiner(maxBytes);
         AtomicBoolean isFiltered = new AtomicBoolean();
-        List<Rest> rest = shards.stream().map(s -> new Rest(s, TraceCombiner.BEGINNING)).toList();
+        List<Rest> rest = shards.stream().map(s -> new Rest(s, query.begin())).toList();
         while (!rest.isEmpty()) {
-            long most = maxAnswerBytes(session, rest.size());
+            // A little more than fits fills the combiner at once: each job reads its whole part.
+            long fitting = Math.min(query.maxBytes(), maxAnswerBytes(session, rest.size()));
+            long most = Math.max(MIN_ANSWER_BYTES, fitting + fitting / 8);
             List<Rest> further = new ArrayList<>();
             ask(
                     session,
                     rest,
                     Rest::shard,
-                    r -> new Task.ReadTrace(id, filter, r.begin, most),
+                    r -> new Task.ReadTrace(query.id(), filter, r.begin, most),
                     (shard, found) -> {
                         combiner.add(found.spans());
                         if (found.isFiltered()) {
@@ -252,13 +267,12 @@ public final class TraceLookup {
                     });
             rest = further.stream().filter(r -> combiner.takesFrom(r.begin)).toList();
         }
-        return new Found(combiner.result(), combiner.partial(), isFiltered.get());
+        return isFiltered.get();
     }
 
     /** The answers that may come at a time take together no more memory than the trace may. */
     private long maxAnswerBytes(QuerySession session, int jobs) {
-        return Math.max(
-                MIN_ANSWER_BYTES, session.maxBytes() / Answer.Spans.memoryBytes(1) / atATime(jobs));
+        return maxWholeBytes(session.maxBytes()) / atATime(jobs);
     }
 
     private int atATime(int jobs) {

@@ -1,6 +1,8 @@
 package io.tempo.querier.frontend;
 
+import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.otlp.TraceCombiner;
 
 /**
  * A question for one trace.
@@ -8,8 +10,26 @@ import io.tempo.core.model.TraceId;
  * @param startNanos only blocks that end at or after this are looked into; recent data always is
  * @param endNanos only blocks that start at or before this are looked into
  * @param maxBytes how large the trace may become; beyond it is cut. 0: no limit
+ * @param begin older spans were in earlier pages; {@link TraceCombiner#BEGINNING} for the first
  */
-public record TraceQuery(TraceId id, Where where, long startNanos, long endNanos, long maxBytes) {
+public record TraceQuery(
+        TraceId id, Where where, long startNanos, long endNanos, long maxBytes, Span begin) {
+
+    /** A question for the first page. */
+    public TraceQuery(TraceId id, Where where, long startNanos, long endNanos, long maxBytes) {
+        this(id, where, startNanos, endNanos, maxBytes, TraceCombiner.BEGINNING);
+    }
+
+    /** The same with another limit. */
+    public TraceQuery withMaxBytes(long bytes) {
+        return new TraceQuery(id, where, startNanos, endNanos, bytes, begin);
+    }
+
+    /** The question for the rest, after a page of so many bytes. */
+    TraceQuery from(Span next, long pageBytes) {
+        long left = maxBytes == 0 ? 0 : maxBytes - pageBytes;
+        return new TraceQuery(id, where, startNanos, endNanos, left, next);
+    }
 
     /** Which data is looked at. */
     public enum Where {

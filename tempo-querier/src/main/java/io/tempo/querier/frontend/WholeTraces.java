@@ -3,6 +3,7 @@ package io.tempo.querier.frontend;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.otlp.TraceCombiner;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.Answer;
@@ -118,19 +119,23 @@ final class WholeTraces {
      */
     private List<TraceMatch> whole(TraceMatch match, List<TraceShard> shards, long matchBytes)
             throws InterruptedException {
-        TraceLookup.Found found =
-                lookup.read(
-                        session,
+        long maxBytes = Math.max(1, (session.maxBytes() - matchBytes) / MEMORY_FACTOR);
+        TraceCombiner found = new TraceCombiner(maxBytes);
+        lookup.read(
+                session,
+                new TraceQuery(
                         match.traceId(),
-                        SpanFilter.ALL,
-                        shards,
-                        Math.max(1, (session.maxBytes() - matchBytes) / MEMORY_FACTOR),
-                        bytes ->
-                                session.hold(
-                                        Math.min(
-                                                session.maxBytes(),
-                                                matchBytes + MEMORY_FACTOR * bytes)));
-        if (found.isCut()) {
+                        TraceQuery.Where.EVERYWHERE,
+                        Long.MIN_VALUE,
+                        Long.MAX_VALUE,
+                        maxBytes),
+                SpanFilter.ALL,
+                shards,
+                found,
+                bytes ->
+                        session.hold(
+                                Math.min(session.maxBytes(), matchBytes + MEMORY_FACTOR * bytes)));
+        if (found.partial()) {
             session.lacks(
                     "trace "
                             + match.traceId().toHex()
@@ -138,7 +143,7 @@ final class WholeTraces {
                             + " part");
             return List.of(match);
         }
-        var spans = TraceColumns.of(found.trace());
+        var spans = TraceColumns.of(found.result());
         TableVisitor<Answer.Traces> visitor = task.begin(new Unhurried());
         visitor.visit(new SpanTable(spans), new SearchStats());
         return visitor.answer().traces();

@@ -1,9 +1,7 @@
 package io.tempo.querier.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.Querier;
 import io.tempo.querier.frontend.FrontendKit;
@@ -12,12 +10,9 @@ import io.tempo.querier.frontend.LocalWorkers;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** Traces that take more memory than an answer may. */
 @Timeout(60)
@@ -44,26 +39,6 @@ final class TraceMemoryTest {
             workers.close();
         }
         assertThat(kit.answers.used()).as("memory is given back").isZero();
-    }
-
-    @Test
-    void aTraceByIdIsRefusedBeforeAllOfItIsThere() throws Exception {
-        FrontendKit kit = kit(2 * SPANS * LargeTraces.BYTES_PER_SPAN);
-        Querier querier = new Querier(kit.store);
-        AtomicInteger read = new AtomicInteger();
-        with(
-                kit,
-                (job, control) -> {
-                    read.incrementAndGet();
-                    assertThat(((Task.ReadTrace) job.task()).maxBytes())
-                            .isLessThan(SPANS * LargeTraces.BYTES_PER_SPAN / 2);
-                    return querier.run(job, control);
-                },
-                () ->
-                        assertThatThrownBy(() -> kit.trace(LargeTraces.id(0), 0))
-                                .isInstanceOf(AnswerTooLargeException.class)
-                                .hasMessageContaining("fewer spans"));
-        assertThat(read.get()).isLessThan(4);
     }
 
     @Test

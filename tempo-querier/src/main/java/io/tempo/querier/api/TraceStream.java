@@ -1,0 +1,87 @@
+package io.tempo.querier.api;
+
+import com.linecorp.armeria.common.HttpResponse;
+
+import io.tempo.querier.frontend.TraceAnswer;
+import io.tempo.querier.frontend.TraceQuery;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+
+/**
+ * Sends a large trace while it is read. The next page is a query of its own, made when the client
+ * has taken the one before, so a slow client holds one page and no recent data.
+ *
+ * <p>Version 2 says at its end what is missing. Version 1 can say that only in a header, so its
+ * response is aborted if a later page is incomplete.
+ */
+final class TraceStream {
+
+    private static final Logger log = LoggerFactory.getLogger(TraceStream.class);
+
+    /** Reads a page. */
+    interface Pages {
+        TraceAnswer read(TraceQuery query) throws InterruptedException;
+    }
+
+    private final TraceQuery query;
+    private final Pages pages;
+    private final Set<String> messages = new LinkedHashSet<>();
+    private TraceAnswer page;
+
+    /** A stream that begins with the answer to a query. */
+    TraceStream(TraceQuery query, TraceAnswer first, Pages pages) {
+        this.query = query;
+        this.page = first;
+        this.pages = pages;
+    }
+
+    /**
+     * The response.
+     *
+     * @param missing for {@link ResponseFormat#PARTIAL_HEADER}
+     */
+    HttpResponse response(ResponseFormat format, TraceBody.Version version, List<String> missing) {
+        return PieceWriter.response(
+                ResponseFormat.headers(format.type(), missing),
+                pieces -> write(new TraceBody(format, version, pieces::send), version));
+    }
+
+    private void write(TraceBody body, TraceBody.Version version) {
+        body.add(page.trace());
+        messages.addAll(TraceApi.messages(query, page));
+        while (page != null && page.rest().isPresent()) {
+            TraceQuery rest = page.rest().orElseThrow();
+            int known = messages.size();
+            page = null;
+            read(version == TraceBody.Version.V1 ? rest.withMaxBytes(0) : rest);
+            if (version == TraceBody.Version.V1 && messages.size() > known) {
+                String reason = String.join("; ", messages);
+                log.warn("aborting the response for trace {}: {}", query.id().toHex(), reason);
+                throw new CompletionException(new IllegalStateException(reason));
+            }
+            if (page != null) {
+                body.add(page.trace());
+            }
+        }
+        body.finish(TraceApi.withoutTrace(List.copyOf(messages)).build());
+    }
+
+    private void read(TraceQuery rest) {
+        try {
+            page = pages.read(rest);
+            messages.addAll(TraceApi.messages(query, page));
+        } catch (InterruptedException | RuntimeException e) {
+            Failure failure = Failure.of(e);
+            if (failure.isInternal()) {
+                log.error("reading trace {} failed", query.id().toHex(), e);
+            }
+            messages.add("The newer spans of the trace could not be read: " + failure.message());
+        }
+    }
+}
