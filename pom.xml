@@ -40,6 +40,9 @@
     <version.opentelemetry>1.66.0</version.opentelemetry>
     <version.kafka>4.3.1</version.kafka>
     <version.awssdk>2.57.8</version.awssdk>
+    <version.google-storage>v1-rev20260524-2.0.0</version.google-storage>
+    <version.google-http>2.2.0</version.google-http>
+    <version.google-auth>1.50.0</version.google-auth>
     <version.netty>4.2.7.Final</version.netty>
     <version.micrometer>1.16.2</version.micrometer>
     <version.picocli>4.7.7</version.picocli>
@@ -104,6 +107,17 @@
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${version.junit}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-bom</artifactId><version>${version.opentelemetry}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bom</artifactId><version>${version.awssdk}</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>com.azure</groupId><artifactId>azure-storage-blob</artifactId><version>12.35.1</version></dependency>
+      <dependency><groupId>com.azure</groupId><artifactId>azure-identity</artifactId><version>1.18.4</version></dependency>
+      <dependency><groupId>com.azure</groupId><artifactId>azure-core</artifactId><version>1.59.0</version></dependency>
+      <dependency><groupId>com.azure</groupId><artifactId>azure-core-http-jdk-httpclient</artifactId><version>1.1.6</version></dependency>
+      <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><version>1.3.2</version></dependency>
+      <dependency><groupId>com.google.http-client</groupId><artifactId>google-http-client-bom</artifactId><version>${version.google-http}</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>com.google.auth</groupId><artifactId>google-auth-library-oauth2-http</artifactId><version>${version.google-auth}</version></dependency>
+      <dependency><groupId>com.google.auth</groupId><artifactId>google-auth-library-credentials</artifactId><version>${version.google-auth}</version></dependency>
+      <dependency><groupId>com.google.apis</groupId><artifactId>google-api-services-storage</artifactId><version>${version.google-storage}</version></dependency>
+      <!-- protobuf-java-util asks for an older one than Google's HTTP client needs. -->
+      <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.13.2</version></dependency>
 
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
