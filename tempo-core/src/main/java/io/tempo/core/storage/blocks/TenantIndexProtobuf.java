@@ -1,8 +1,6 @@
 package io.tempo.core.storage.blocks;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Timestamp;
 
@@ -11,33 +9,18 @@ import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.model.BigEndian;
+import io.tempo.core.storage.blocks.proto.TenantIndexProto.CompactedMeta;
+import io.tempo.core.storage.blocks.proto.TenantIndexProto.Index;
+import io.tempo.core.storage.blocks.proto.TenantIndexProto.Meta;
 
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/**
- * A {@link TenantIndex} as protobuf:
- *
- * <pre>
- * TenantIndex        { 1 Timestamp created_at; 2 repeated BlockMeta; 3 repeated CompactedBlockMeta }
- * CompactedBlockMeta { 1 BlockMeta; 2 Timestamp compacted_time }
- * BlockMeta          { 1 string format; 2 bytes block_id (16 bytes); 5 string tenant_id;
- *                      6 Timestamp start_time; 7 Timestamp end_time; 8 int64 total_objects;
- *                      9 uint64 size; 10 uint32 compaction_level; 12 uint32 index_page_size;
- *                      13 uint32 total_records; 15 uint32 bloom_shards; 16 uint32 footer_size;
- *                      17 bytes dedicated_columns (JSON); 18 uint32 replication_factor;
- *                      1000 bytes replaces (16 bytes an id) }
- * </pre>
- *
- * Tempo has all but the last field, which it skips; the number leaves room for fields of its own.
- */
+/** Converts a {@link TenantIndex} to and from the messages of {@code tenant_index.proto}. */
 final class TenantIndexProtobuf {
 
-    private static final int REPLACES = 1000;
     private static final int ID_BYTES = 16;
 
     private static final long MIN_SECONDS = Instant.parse("0001-01-01T00:00:00Z").getEpochSecond();
@@ -46,64 +29,55 @@ final class TenantIndexProtobuf {
     private TenantIndexProtobuf() {}
 
     static byte[] write(TenantIndex index) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(4096);
-        try {
-            CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-            out.writeMessage(1, timestamp(index.createdAt()));
-            for (BlockMeta meta : index.blocks().live()) {
-                out.writeByteArray(2, write(meta));
-            }
-            for (CompactedBlock block : index.blocks().compacted()) {
-                ByteArrayOutputStream compacted = new ByteArrayOutputStream(512);
-                CodedOutputStream inner = CodedOutputStream.newInstance(compacted);
-                inner.writeByteArray(1, write(block.meta()));
-                inner.writeMessage(2, timestamp(block.compactedTime()));
-                inner.flush();
-                out.writeByteArray(3, compacted.toByteArray());
-            }
-            out.flush();
-        } catch (IOException e) {
-            throw new IllegalStateException("writing to memory failed", e);
+        Index.Builder message = Index.newBuilder().setCreatedAt(timestamp(index.createdAt()));
+        for (BlockMeta meta : index.blocks().live()) {
+            message.addLive(message(meta));
         }
-        return bytes.toByteArray();
+        for (CompactedBlock block : index.blocks().compacted()) {
+            message.addCompacted(
+                    CompactedMeta.newBuilder()
+                            .setMeta(message(block.meta()))
+                            .setCompactedTime(timestamp(block.compactedTime())));
+        }
+        return message.build().toByteArray();
     }
 
-    private static byte[] write(BlockMeta meta) throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
-        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-        out.writeString(1, meta.format());
-        out.writeByteArray(2, bytes(List.of(meta.blockId())));
-        out.writeString(5, meta.tenantId());
-        out.writeMessage(6, timestamp(meta.startTime()));
-        out.writeMessage(7, timestamp(meta.endTime()));
-        out.writeInt64(8, meta.totalObjects());
-        out.writeUInt64(9, meta.size());
-        out.writeUInt32(10, meta.compactionLevel());
-        out.writeUInt32(13, meta.totalRecords());
-        out.writeUInt32(15, meta.bloomShards());
-        out.writeUInt32(16, meta.footerSize());
+    private static Meta message(BlockMeta meta) {
+        Meta.Builder message =
+                Meta.newBuilder()
+                        .setFormat(meta.format())
+                        .setBlockId(bytes(List.of(meta.blockId())))
+                        .setTenantId(meta.tenantId())
+                        .setStartTime(timestamp(meta.startTime()))
+                        .setEndTime(timestamp(meta.endTime()))
+                        .setTotalObjects(meta.totalObjects())
+                        .setSize(meta.size())
+                        .setCompactionLevel(meta.compactionLevel())
+                        .setTotalRecords(meta.totalRecords())
+                        .setBloomShards(meta.bloomShards())
+                        .setFooterSize(meta.footerSize())
+                        .setReplicationFactor(meta.replicationFactor());
         if (!meta.dedicatedColumns().isEmpty()) {
-            out.writeBytes(
-                    17, ByteString.copyFromUtf8(DedicatedColumns.toJson(meta.dedicatedColumns())));
+            message.setDedicatedColumns(
+                    ByteString.copyFromUtf8(DedicatedColumns.toJson(meta.dedicatedColumns())));
         }
-        out.writeUInt32(18, meta.replicationFactor());
         if (!meta.replaces().isEmpty()) {
-            out.writeByteArray(REPLACES, bytes(meta.replaces()));
+            message.setReplaces(bytes(meta.replaces()));
         }
-        out.flush();
-        return bytes.toByteArray();
+        return message.build();
     }
 
-    private static byte[] bytes(List<UUID> ids) {
+    private static ByteString bytes(List<UUID> ids) {
         byte[] bytes = new byte[ids.size() * ID_BYTES];
         for (int i = 0; i < ids.size(); i++) {
             BigEndian.putLong(bytes, i * ID_BYTES, ids.get(i).getMostSignificantBits());
             BigEndian.putLong(bytes, i * ID_BYTES + 8, ids.get(i).getLeastSignificantBits());
         }
-        return bytes;
+        return ByteString.copyFrom(bytes);
     }
 
-    private static List<UUID> ids(byte[] bytes) {
+    private static List<UUID> ids(ByteString field) {
+        byte[] bytes = field.toByteArray();
         List<UUID> ids = new ArrayList<>(bytes.length / ID_BYTES);
         for (int at = 0; at + ID_BYTES <= bytes.length; at += ID_BYTES) {
             ids.add(new UUID(BigEndian.getLong(bytes, at), BigEndian.getLong(bytes, at + 8)));
@@ -125,106 +99,69 @@ final class TenantIndexProtobuf {
      */
     static TenantIndex read(byte[] bytes, String key) throws DamagedBlockException {
         try {
-            return index(CodedInputStream.newInstance(bytes));
+            return index(Index.parseFrom(bytes));
         } catch (DamagedBlockException e) {
             throw new DamagedBlockException(key + ": " + e.getMessage(), e);
-        } catch (IOException e) {
-            throw new DamagedBlockException(key + " is no tenant index: " + e.getMessage(), e);
+        } catch (InvalidProtocolBufferException e) {
+            throw new DamagedBlockException(key + " is not a tenant index: " + e.getMessage(), e);
         }
     }
 
-    private static TenantIndex index(CodedInputStream in) throws IOException {
-        Instant createdAt = Instant.EPOCH;
+    private static TenantIndex index(Index message) throws DamagedBlockException {
         List<BlockMeta> live = new ArrayList<>();
+        for (Meta meta : message.getLiveList()) {
+            live.add(meta(meta));
+        }
         List<CompactedBlock> compacted = new ArrayList<>();
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            switch (tag) {
-                case 1 << 3 | 2 -> createdAt = instant(in.readByteArray());
-                case 2 << 3 | 2 -> live.add(meta(in.readByteArray()));
-                case 3 << 3 | 2 -> compacted.add(compacted(in.readByteArray()));
-                default -> skip(in, tag);
+        for (CompactedMeta block : message.getCompactedList()) {
+            if (!block.hasMeta()) {
+                throw new DamagedBlockException("a compacted block without a meta");
             }
+            Instant time =
+                    block.hasCompactedTime()
+                            ? instant(block.getCompactedTime())
+                            : BlockMeta.ZERO_TIME;
+            compacted.add(new CompactedBlock(meta(block.getMeta()), time));
         }
-        return new TenantIndex(createdAt, new TenantBlocks(live, compacted));
+        return new TenantIndex(instant(message.getCreatedAt()), new TenantBlocks(live, compacted));
     }
 
-    private static CompactedBlock compacted(byte[] bytes) throws IOException {
-        CodedInputStream in = CodedInputStream.newInstance(bytes);
-        BlockMeta meta = null;
-        Instant time = BlockMeta.ZERO_TIME;
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            switch (tag) {
-                case 1 << 3 | 2 -> meta = meta(in.readByteArray());
-                case 2 << 3 | 2 -> time = instant(in.readByteArray());
-                default -> skip(in, tag);
-            }
+    private static BlockMeta meta(Meta meta) throws DamagedBlockException {
+        if (meta.getBlockId().size() != ID_BYTES) {
+            throw new DamagedBlockException(
+                    "block_id has " + meta.getBlockId().size() + " bytes, expected 16");
         }
-        if (meta == null) {
-            throw new DamagedBlockException("a compacted block without a meta");
-        }
-        return new CompactedBlock(meta, time);
-    }
-
-    private static BlockMeta meta(byte[] bytes) throws IOException {
-        CodedInputStream in = CodedInputStream.newInstance(bytes);
-        String format = "";
-        byte[] id = new byte[0];
-        String tenant = "";
-        Instant start = BlockMeta.ZERO_TIME;
-        Instant end = BlockMeta.ZERO_TIME;
-        long objects = 0;
-        long size = 0;
-        int level = 0;
-        int records = 0;
-        int shards = 0;
-        int footer = 0;
-        String dedicated = "";
-        int replication = 0;
-        byte[] replaces = new byte[0];
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            switch (tag) {
-                case 1 << 3 | 2 -> format = in.readString();
-                case 2 << 3 | 2 -> id = in.readByteArray();
-                case 5 << 3 | 2 -> tenant = in.readString();
-                case 6 << 3 | 2 -> start = instant(in.readByteArray());
-                case 7 << 3 | 2 -> end = instant(in.readByteArray());
-                case 8 << 3 -> objects = in.readInt64();
-                case 9 << 3 -> size = in.readUInt64();
-                case 10 << 3 -> level = in.readUInt32();
-                case 13 << 3 -> records = in.readUInt32();
-                case 15 << 3 -> shards = in.readUInt32();
-                case 16 << 3 -> footer = in.readUInt32();
-                case 17 << 3 | 2 -> dedicated = in.readString();
-                case 18 << 3 -> replication = in.readUInt32();
-                case REPLACES << 3 | 2 -> replaces = in.readByteArray();
-                default -> skip(in, tag);
-            }
-        }
-        if (id.length != ID_BYTES) {
-            throw new DamagedBlockException("block_id has " + id.length + " bytes, expected 16");
-        }
-        UUID blockId = ids(id).getFirst();
-        if (replaces.length % ID_BYTES != 0) {
+        UUID blockId = ids(meta.getBlockId()).getFirst();
+        if (meta.getReplaces().size() % ID_BYTES != 0) {
             throw new DamagedBlockException(
                     "block %s: replaces has %d bytes, expected 16 an id"
-                            .formatted(blockId, replaces.length));
+                            .formatted(blockId, meta.getReplaces().size()));
         }
-        checkMeta(blockId, format, objects, size, level, records, shards, footer, replication);
-        return new BlockMeta(
-                format,
+        checkMeta(
                 blockId,
-                tenant,
-                start,
-                end,
-                objects,
-                size,
-                level,
-                records,
-                shards,
-                footer,
-                dedicatedColumns(dedicated, blockId),
-                replication,
-                ids(replaces));
+                meta.getFormat(),
+                meta.getTotalObjects(),
+                meta.getSize(),
+                meta.getCompactionLevel(),
+                meta.getTotalRecords(),
+                meta.getBloomShards(),
+                meta.getFooterSize(),
+                meta.getReplicationFactor());
+        return new BlockMeta(
+                meta.getFormat(),
+                blockId,
+                meta.getTenantId(),
+                meta.hasStartTime() ? instant(meta.getStartTime()) : BlockMeta.ZERO_TIME,
+                meta.hasEndTime() ? instant(meta.getEndTime()) : BlockMeta.ZERO_TIME,
+                meta.getTotalObjects(),
+                meta.getSize(),
+                meta.getCompactionLevel(),
+                meta.getTotalRecords(),
+                meta.getBloomShards(),
+                meta.getFooterSize(),
+                dedicatedColumns(meta.getDedicatedColumns().toStringUtf8(), blockId),
+                meta.getReplicationFactor(),
+                ids(meta.getReplaces()));
     }
 
     private static void checkMeta(UUID blockId, String format, long... numbers)
@@ -254,22 +191,15 @@ final class TenantIndexProtobuf {
         }
     }
 
-    private static Instant instant(byte[] bytes) throws IOException {
-        Timestamp time = Timestamp.parseFrom(bytes);
+    private static Instant instant(Timestamp time) throws DamagedBlockException {
         if (time.getSeconds() < MIN_SECONDS
                 || time.getSeconds() > MAX_SECONDS
                 || time.getNanos() < 0
                 || time.getNanos() > 999_999_999) {
             throw new DamagedBlockException(
-                    "%d s and %d ns is no time of the years 1 to 9999"
+                    "%d s and %d ns is not a time in the years 1 to 9999"
                             .formatted(time.getSeconds(), time.getNanos()));
         }
         return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
-    }
-
-    private static void skip(CodedInputStream in, int tag) throws IOException {
-        if (!in.skipField(tag)) {
-            throw new InvalidProtocolBufferException("a group ends that never began");
-        }
     }
 }
