@@ -2,29 +2,66 @@ package io.tempo.core.storage;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.locks.LockSupport;
 
 /** File operations that survive a power cut once they have returned. */
 public final class DurableFiles {
+
+    private static final int REPLACE_ATTEMPTS = 100;
+    private static final Duration REPLACE_PAUSE = Duration.ofMillis(20);
 
     private DurableFiles() {}
 
     /** Forces a file's content to the disk. */
     public static void force(Path file) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+        // Windows flushes only files that are open for writing.
+        OpenOption access = isWindows(file) ? StandardOpenOption.WRITE : StandardOpenOption.READ;
+        try (FileChannel channel = FileChannel.open(file, access)) {
             channel.force(true);
         }
     }
 
-    /** Forces the names in a directory to the disk: what was created, renamed or deleted there. */
+    /**
+     * Forces the names in a directory to the disk: what was created, renamed or deleted there. Does
+     * nothing on Windows, where Java cannot open a directory and NTFS journals these changes.
+     */
     public static void forceDirectory(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
+        if (!isWindows(directory)) {
+            force(directory);
         }
+    }
+
+    /** Renames a file atomically, replacing the target. The directory is not forced. */
+    static void replace(Path source, Path target) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                Files.move(
+                        source,
+                        target,
+                        StandardCopyOption.ATOMIC_MOVE,
+                        StandardCopyOption.REPLACE_EXISTING);
+                return;
+            } catch (AccessDeniedException e) {
+                // Windows refuses to replace a file while it is being read.
+                if (!isWindows(target) || attempt == REPLACE_ATTEMPTS) {
+                    throw e;
+                }
+                LockSupport.parkNanos(REPLACE_PAUSE.toNanos());
+            }
+        }
+    }
+
+    private static boolean isWindows(Path path) {
+        return path.getFileSystem().getSeparator().equals("\\");
     }
 
     /** Creates a directory and those above it that are missing, each forced to the disk. */

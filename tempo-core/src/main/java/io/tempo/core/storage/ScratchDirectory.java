@@ -67,8 +67,9 @@ final class ScratchDirectory {
             return;
         }
         try {
-            deleteRecursively(own);
+            // Closed first: Windows cannot delete a directory with an open file.
             lockFile.close();
+            deleteRecursively(own);
             OWN.remove(own);
             Files.deleteIfExists(parent);
         } catch (IOException e) {
