@@ -145,6 +145,11 @@ final class ReadCount {
         }
 
         @Override
+        public String location() {
+            return store.location();
+        }
+
+        @Override
         public void close() {
             store.close();
         }

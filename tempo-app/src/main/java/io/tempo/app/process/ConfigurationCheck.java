@@ -6,7 +6,6 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.config.OverridesConfig;
 import io.tempo.core.config.ReceiversConfig;
-import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.loader.TenantLimits;
@@ -15,7 +14,6 @@ import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
 import io.tempo.core.ingest.kafka.KafkaClientSettings;
 import io.tempo.core.server.GrpcChannels;
-import io.tempo.core.storage.s3.S3ConfigCheck;
 import io.tempo.metricsgen.MetricsGenerator;
 import io.tempo.metricsgen.kafka.LogReader;
 import io.tempo.metricsgen.processor.ProcessorSettings;
@@ -159,9 +157,7 @@ final class ConfigurationCheck {
     }
 
     private void storage() {
-        if (config.storage().trace().backend() == StorageBackend.S3) {
-            attempt(() -> S3ConfigCheck.run(config.storage().trace().s3()));
-        }
+        attempt(() -> ObjectStores.check(config.storage().trace()));
     }
 
     private void metrics() {

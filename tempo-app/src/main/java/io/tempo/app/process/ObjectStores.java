@@ -37,4 +37,16 @@ public final class ObjectStores {
                                     + " is not supported by this build: use local or s3");
         };
     }
+
+    /**
+     * Checks the configuration of the store without opening it or sending a request.
+     *
+     * @throws IOException naming the key that is wrong
+     */
+    static void check(StorageConfig.Trace trace) throws IOException {
+        switch (trace.backend()) {
+            case S3 -> S3ObjectStore.check(trace.s3());
+            case LOCAL, GCS, AZURE -> {}
+        }
+    }
 }

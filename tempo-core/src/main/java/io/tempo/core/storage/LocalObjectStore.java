@@ -13,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
@@ -57,6 +56,11 @@ public final class LocalObjectStore implements ObjectStore {
         this.root = root.toAbsolutePath().normalize();
         DurableFiles.createDirectories(this.root);
         this.scratch = ScratchDirectory.open(this.root.resolve(SCRATCH));
+    }
+
+    @Override
+    public String location() {
+        return root.toString();
     }
 
     @Override
@@ -278,11 +282,7 @@ public final class LocalObjectStore implements ObjectStore {
         for (int attempt = 1; ; attempt++) {
             try {
                 DurableFiles.createDirectories(target.getParent());
-                Files.move(
-                        source,
-                        target,
-                        StandardCopyOption.ATOMIC_MOVE,
-                        StandardCopyOption.REPLACE_EXISTING);
+                DurableFiles.replace(source, target);
                 DurableFiles.forceDirectory(target.getParent());
                 return;
             } catch (NoSuchFileException e) {
@@ -335,6 +335,7 @@ public final class LocalObjectStore implements ObjectStore {
     }
 
     private final class Collector extends SimpleFileVisitor<Path> {
+        private final String separator = root.getFileSystem().getSeparator();
         private final List<ObjectInfo> found;
 
         Collector(List<ObjectInfo> found) {
@@ -351,7 +352,7 @@ public final class LocalObjectStore implements ObjectStore {
         @Override
         public FileVisitResult visitFile(Path file, BasicFileAttributes a) {
             if (a.isRegularFile() && !isScratch(file)) {
-                String key = root.relativize(file).toString();
+                String key = root.relativize(file).toString().replace(separator, "/");
                 found.add(new ObjectInfo(key, a.size(), a.lastModifiedTime().toInstant()));
             }
             return FileVisitResult.CONTINUE;

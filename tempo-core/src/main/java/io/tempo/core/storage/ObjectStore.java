@@ -19,6 +19,9 @@ import java.util.Optional;
  */
 public interface ObjectStore extends AutoCloseable {
 
+    /** Where the objects are, for messages: a folder, or a URL such as {@code s3://traces/}. */
+    String location();
+
     /** Writes an object, in place of any that has the key. */
     void put(String key, byte[] content) throws IOException;
 

@@ -18,7 +18,8 @@ class WindowsFolderTest {
     @Test
     void objectsAreWrittenAndListedWithSlashes() throws IOException {
         try (FileSystem windows = Jimfs.newFileSystem(Configuration.windows());
-                LocalObjectStore store = new LocalObjectStore(windows.getPath("C:\\tempo\\blocks"))) {
+                LocalObjectStore store =
+                        new LocalObjectStore(windows.getPath("C:\\tempo\\blocks"))) {
             Path file = Files.write(windows.getPath("C:\\data.parquet"), new byte[5]);
             store.put("t/b/data.parquet", file);
             store.put("t/b/meta.json", new byte[2]);

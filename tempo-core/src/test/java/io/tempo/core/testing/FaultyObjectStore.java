@@ -165,6 +165,11 @@ public final class FaultyObjectStore implements ObjectStore {
     }
 
     @Override
+    public String location() {
+        return inner.location();
+    }
+
+    @Override
     public void close() {
         inner.close();
     }

@@ -157,6 +157,11 @@ public final class MemoryObjectStore implements ObjectStore {
     }
 
     @Override
+    public String location() {
+        return "memory";
+    }
+
+    @Override
     public void close() {}
 
     private Map<String, Stored> below(String prefix) {

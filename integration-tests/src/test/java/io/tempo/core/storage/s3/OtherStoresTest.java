@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.storage.ForbiddenObjectException;
+import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectOutput;
+import io.tempo.core.storage.PreconditionFailedException;
 import io.tempo.core.storage.UnsupportedConditionException;
+import io.tempo.core.storage.lease.Lease;
 import io.tempo.core.storage.lease.SharedState;
 import io.tempo.core.testing.S3Faults;
 import io.tempo.core.testing.S3Faults.Refusal;
@@ -20,17 +23,22 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
+import software.amazon.awssdk.profiles.ProfileFile;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Servers that want something else than Amazon's do by default. */
 class OtherStoresTest {
@@ -154,6 +162,130 @@ class OtherStoresTest {
             SharedState shared = new SharedState(store, "state", "test", Clock.systemUTC());
             assertThat(shared.tryAcquire()).isEmpty(); // until it is sure to be the only one
             assertThat(shared.currentHolder()).contains("test");
+        }
+    }
+
+    private static final Refusal PRECONDITION_FAILED =
+            Refusal.error("412 Precondition Failed", "PreconditionFailed", "no");
+
+    /** As Ceph RGW and DigitalOcean Spaces do. */
+    @Test
+    void aServerThatRefusesQuotedETagsGetsThemWithoutQuotes() throws IOException {
+        server.refuse(
+                r ->
+                        r.header("If-Match")
+                                .filter(tag -> tag.startsWith("\""))
+                                .map(_ -> PRECONDITION_FAILED));
+        try (S3ObjectStore store = TestBucket.open(server.port(), bucket)) {
+            String first = store.putIfAbsent("x", new byte[1]);
+            store.putIfUnchanged("x", new byte[2], first);
+            assertThatThrownBy(() -> store.putIfUnchanged("x", new byte[3], first))
+                    .isInstanceOf(PreconditionFailedException.class);
+            assertThat(store.get("x")).hasSize(2);
+            SharedState shared = new SharedState(store, "state", "test", Clock.systemUTC());
+            shared.tryAcquire().orElseThrow().renew();
+        }
+        assertThat(ifMatch()).filteredOn(tag -> tag.startsWith("\"")).hasSize(1);
+    }
+
+    @Test
+    void aStaleETagIsNotSentAgainWithoutQuotes() throws IOException {
+        try (S3ObjectStore store = TestBucket.open(server.port(), bucket)) {
+            String first = store.putIfAbsent("x", new byte[1]);
+            store.put("x", new byte[2]);
+            assertThatThrownBy(() -> store.putIfUnchanged("x", new byte[3], first))
+                    .isInstanceOf(PreconditionFailedException.class);
+            assertThat(ifMatch()).containsExactly(first);
+        }
+    }
+
+    private List<String> ifMatch() {
+        return server.requests().stream().flatMap(r -> r.header("If-Match").stream()).toList();
+    }
+
+    @Test
+    void aServerThatRefusesEveryETagIsUsedWithoutConditions() throws IOException {
+        server.refuse(r -> r.header("If-Match").map(_ -> PRECONDITION_FAILED));
+        AtomicLong nanos = new AtomicLong();
+        try (S3ObjectStore store = TestBucket.open(server.port(), bucket)) {
+            SharedState shared =
+                    new SharedState(store, "state", "test", Clock.systemUTC(), nanos::get);
+            while (shared.tryAcquire().isEmpty()) {
+                assertThat(nanos.addAndGet(Lease.RENEWAL.toNanos()))
+                        .isLessThan(Duration.ofMinutes(5).toNanos());
+            }
+            assertThat(shared.currentHolder()).contains("test");
+        }
+    }
+
+    // ---- listings ----
+
+    private void listWith(String content) {
+        Refusal page = new Refusal("200 OK", "", content);
+        server.refuse(r -> r.path().contains("list-type") ? Optional.of(page) : Optional.empty());
+    }
+
+    @Test
+    void anEmptyTruncatedPageIsFollowed() throws IOException {
+        try (S3ObjectStore store = TestBucket.open(server.port(), bucket)) {
+            store.put("t/b/x", new byte[1]);
+            // The tokens of S3Proxy are names to start after.
+            String empty =
+                    "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>t/a"
+                            + "</NextContinuationToken></ListBucketResult>";
+            server.refuse(
+                    r ->
+                            r.path().contains("continuation-token")
+                                    ? Optional.empty()
+                                    : Optional.of(new Refusal("200 OK", "", empty)));
+            assertThat(store.list("t/")).extracting(ObjectInfo::key).containsExactly("t/b/x");
+            assertThat(store.listFolders("t/")).containsExactly("b");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "<html><body>Welcome to the proxy</body></html>",
+                "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>",
+                "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>same"
+                        + "</NextContinuationToken></ListBucketResult>"
+            })
+    void aListingThatCannotBeCompletedFails(String response) throws IOException {
+        try (S3ObjectStore store = TestBucket.open(server.port(), bucket)) {
+            listWith(response);
+            assertThatThrownBy(() -> store.list("t/")).hasMessageStartingWith("cannot list s3://");
+            assertThatThrownBy(() -> store.listFolders("")).hasMessageStartingWith("cannot list");
+        }
+    }
+
+    // ---- credentials ----
+
+    /** Without its modules for single sign-on, the SDK fails before it looks for a token. */
+    @Test
+    void aProfileWithSingleSignOnLooksForItsToken() {
+        String profiles =
+                """
+                [default]
+                sso_session = never-logged-in
+                sso_account_id = 111122223333
+                sso_role_name = tempo
+                [sso-session never-logged-in]
+                sso_region = eu-west-1
+                sso_start_url = https://127.0.0.1/start
+                """;
+        ProfileFile file =
+                ProfileFile.builder()
+                        .type(ProfileFile.Type.CONFIGURATION)
+                        .content(profiles)
+                        .build();
+        try (ProfileCredentialsProvider provider =
+                ProfileCredentialsProvider.builder()
+                        .profileFile(file)
+                        .profileName("default")
+                        .build()) {
+            assertThatThrownBy(provider::resolveCredentials).hasMessageContaining("aws sso login");
         }
     }
 

@@ -208,7 +208,7 @@ class S3FaultsTest {
                 });
         assertThatThrownBy(() -> store.put("t/x", file))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("t/x was ended by somebody else");
+                .hasMessageContaining("t/x was aborted by another client");
         assertThat(store.stat("t/x").size()).isEqualTo(10);
     }
 

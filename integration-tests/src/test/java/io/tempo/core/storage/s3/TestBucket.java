@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.S3Config;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.storage.bucket.PartSizes;
 import io.tempo.core.testing.S3TestServer;
 
 import java.io.IOException;

@@ -36,6 +36,8 @@ record ConditionalWrites(ObjectStore store, boolean areAtomic) {
         String problem;
         try {
             problem = problem(store, trial);
+        } catch (PreconditionFailedException e) {
+            problem = "it refused a write whose condition was met";
         } catch (UnsupportedConditionException e) {
             store.put(trial, new byte[1]); // fails if it was something else that was refused
             problem = e.getMessage();
@@ -60,14 +62,14 @@ record ConditionalWrites(ObjectStore store, boolean areAtomic) {
         String first = store.putIfAbsent(trial, new byte[] {1});
         try {
             store.putIfAbsent(trial, new byte[] {2});
-            return "it replaced an object, told to write only if there was none (If-None-Match)";
+            return "it ignored If-None-Match and replaced an existing object";
         } catch (PreconditionFailedException expected) {
             // As it should be.
         }
         store.putIfUnchanged(trial, new byte[] {3}, first);
         try {
             store.putIfUnchanged(trial, new byte[] {4}, first);
-            return "it replaced another version of an object than it was told to (If-Match)";
+            return "it ignored If-Match and replaced another version of an object";
         } catch (PreconditionFailedException expected) {
             return null;
         }

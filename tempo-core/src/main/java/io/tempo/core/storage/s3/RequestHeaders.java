@@ -13,13 +13,12 @@ import software.amazon.awssdk.utils.http.SdkHttpUtils;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 
 /**
  * The headers by which configuration has a say in how objects are kept: storage class, tags,
- * metadata, encryption. As headers and not as typed fields, because four kinds of requests share
+ * metadata, encryption. As headers and not as typed fields, because three kinds of requests share
  * them.
  *
  * <p>Names: Amazon S3 API reference, PutObject, CopyObject and "Specifying server-side encryption".
@@ -36,7 +35,6 @@ final class RequestHeaders {
     private final Map<String, String> reading = new LinkedHashMap<>();
     private final Map<String, String> writing = new LinkedHashMap<>();
     private final Map<String, String> copying = new LinkedHashMap<>();
-    private final Map<String, String> copyingPart = new LinkedHashMap<>();
 
     /**
      * @throws IOException if a key for encryption is none
@@ -107,10 +105,8 @@ final class RequestHeaders {
     private void customerKey(byte[] key) {
         customerKey(reading, CUSTOMER_KEY, key);
         customerKey(writing, CUSTOMER_KEY, key);
-        for (Map<String, String> headers : List.of(copying, copyingPart)) {
-            customerKey(headers, CUSTOMER_KEY, key);
-            customerKey(headers, SOURCE_CUSTOMER_KEY, key);
-        }
+        customerKey(copying, CUSTOMER_KEY, key);
+        customerKey(copying, SOURCE_CUSTOMER_KEY, key);
     }
 
     private static void customerKey(Map<String, String> headers, String name, byte[] key) {
@@ -147,10 +143,5 @@ final class RequestHeaders {
     /** For requests that make an object of another one. */
     Map<String, String> copying() {
         return copying;
-    }
-
-    /** For requests that make a part of another object. */
-    Map<String, String> copyingPart() {
-        return copyingPart;
     }
 }

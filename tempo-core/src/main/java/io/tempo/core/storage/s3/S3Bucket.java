@@ -1,62 +1,62 @@
 package io.tempo.core.storage.s3;
 
-import io.tempo.core.storage.NoSuchObjectException;
-import io.tempo.core.storage.PreconditionFailedException;
-import io.tempo.core.storage.UnsupportedConditionException;
+import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.VersionedObject;
+import io.tempo.core.storage.bucket.Bucket;
+import io.tempo.core.storage.bucket.Payload;
+import io.tempo.core.storage.bucket.RequestException;
+import io.tempo.core.storage.bucket.RequestException.Kind;
+import io.tempo.core.storage.bucket.ResponseBody;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
-import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CommonPrefix;
+import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadRequest;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
-import software.amazon.awssdk.services.s3.model.CopyPartResult;
+import software.amazon.awssdk.services.s3.model.CopyObjectRequest;
+import software.amazon.awssdk.services.s3.model.CreateMultipartUploadRequest;
+import software.amazon.awssdk.services.s3.model.DeleteObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.HeadObjectRequest;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.UploadPartRequest;
+import software.amazon.awssdk.utils.StringUtils;
 
-import java.io.EOFException;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
-import java.util.function.Consumer;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Supplier;
 
-/**
- * The requests that are made of one bucket, each with its headers and time limits. Keys are those
- * of an object store; the prefix before them is added here. Failures are those of an object store.
- */
-final class S3Bucket implements AutoCloseable {
+/** The requests that are made of one S3 bucket, each with its headers and time limit. */
+final class S3Bucket implements Bucket {
 
-    /** Retries included. */
-    private static final Duration READ_LIMIT = Duration.ofMinutes(2);
-
-    /** Retries included; the longest request writes a part of an object. */
-    private static final Duration WRITE_LIMIT = Duration.ofMinutes(15);
-
-    /**
-     * Retries included. Whoever writes on a condition writes a small object, and has to know soon
-     * whether it was written.
-     */
-    private static final Duration CONDITIONAL_WRITE_LIMIT = Duration.ofSeconds(15);
-
-    /** How often a write is made again that met another one of the same object. */
-    private static final int CONFLICTS = 5;
-
-    private static final int MAX_ARRAY = Integer.MAX_VALUE - 8;
+    private static final Logger LOG = LoggerFactory.getLogger(S3Bucket.class);
 
     /** Marks an object with the upload that wrote it. */
     private static final String UPLOAD_MARK = "tempo-upload";
 
+    /** The form of ETags that the server accepts in {@code If-Match}. */
+    private enum Tags {
+        UNKNOWN,
+        QUOTED,
+        /** Ceph RGW and DigitalOcean Spaces send quoted ETags, but compare without quotes. */
+        UNQUOTED
+    }
+
     private final S3Client client;
     private final String bucket;
-    private final String prefix;
-    private final S3Failures failures;
+    private final String endpoint;
     private final WriteChecksums checksums = new WriteChecksums();
     private final AwsRequestOverrideConfiguration asking;
     private final AwsRequestOverrideConfiguration reading;
@@ -65,27 +65,15 @@ final class S3Bucket implements AutoCloseable {
     private final AwsRequestOverrideConfiguration writingPart;
     private final AwsRequestOverrideConfiguration completing;
     private final AwsRequestOverrideConfiguration copying;
-    private final AwsRequestOverrideConfiguration copyingPart;
-
-    /** A request of the SDK. */
-    private interface Request<T> {
-        T send() throws SdkException;
-    }
+    private volatile Tags tags = Tags.UNKNOWN;
 
     /**
-     * @param prefix "" or ends with a slash
      * @param client closed with this
      */
-    S3Bucket(
-            S3Client client,
-            String bucket,
-            String prefix,
-            RequestHeaders headers,
-            S3Failures failures) {
+    S3Bucket(S3Client client, String bucket, String endpoint, RequestHeaders headers) {
         this.client = client;
         this.bucket = bucket;
-        this.prefix = prefix;
-        this.failures = failures;
+        this.endpoint = endpoint;
         this.asking = options(READ_LIMIT, Map.of());
         this.reading = options(READ_LIMIT, headers.reading());
         this.writing = options(WRITE_LIMIT, headers.writing());
@@ -93,7 +81,6 @@ final class S3Bucket implements AutoCloseable {
         this.writingPart = options(WRITE_LIMIT, headers.reading());
         this.completing = options(WRITE_LIMIT, Map.of());
         this.copying = options(WRITE_LIMIT, headers.copying());
-        this.copyingPart = options(WRITE_LIMIT, headers.copyingPart());
     }
 
     private static AwsRequestOverrideConfiguration options(
@@ -104,377 +91,274 @@ final class S3Bucket implements AutoCloseable {
         return options.build();
     }
 
-    private <T> T send(String what, String key, Request<T> request) throws IOException {
+    private static <T> T send(Supplier<T> request) throws RequestException {
         try {
-            return request.send();
+            return request.get();
         } catch (SdkException e) {
-            throw failures.of(what, key, e);
+            throw S3Failures.of(e);
         }
+    }
+
+    /** Sends a request that needs a checksum in some buckets. */
+    private <T> T write(RequestBody body, WriteChecksums.Write<T> write) throws RequestException {
+        return send(() -> checksums.send(body, write));
+    }
+
+    private static RequestBody body(Payload content) {
+        return RequestBody.fromContentProvider(
+                content::open, content.length(), Payload.CONTENT_TYPE);
+    }
+
+    @Override
+    public String url() {
+        return "s3://" + bucket + '/';
+    }
+
+    @Override
+    public String endpoint() {
+        return endpoint;
     }
 
     // ---- reading ----
 
-    byte[] get(String key) throws IOException {
-        GetObjectRequest request = getRequest(key, null);
-        return send(
-                "read", key, () -> client.getObject(request, (response, in) -> body(response, in)));
+    @Override
+    public VersionedObject get(String name) throws RequestException {
+        return get(name, null);
     }
 
-    /** An object with its ETag. */
-    VersionedObject getVersioned(String key) throws IOException {
-        GetObjectRequest request = getRequest(key, null);
-        return send(
-                "read",
-                key,
-                () ->
-                        client.getObject(
-                                request,
-                                (response, in) ->
-                                        new VersionedObject(body(response, in), response.eTag())));
+    @Override
+    public byte[] get(String name, long offset, int length) throws RequestException {
+        return get(name, "bytes=" + offset + '-' + (offset + length - 1)).content();
     }
 
-    /** Exactly these bytes, of which there is at least one. */
-    byte[] get(String key, long offset, int length) throws IOException {
-        GetObjectRequest request = getRequest(key, "bytes=" + offset + '-' + (offset + length - 1));
-        byte[] bytes;
+    private VersionedObject get(String name, String range) throws RequestException {
+        GetObjectRequest request =
+                GetObjectRequest.builder()
+                        .bucket(bucket)
+                        .key(name)
+                        .range(range)
+                        .overrideConfiguration(reading)
+                        .build();
+        return send(() -> client.getObject(request, S3Bucket::object));
+    }
+
+    private static VersionedObject object(GetObjectResponse response, AbortableInputStream in)
+            throws RequestException {
         try {
-            bytes = client.getObject(request, (response, in) -> body(response, in));
-        } catch (SdkException e) {
-            if (S3Failures.isBeyondEnd(e)) {
-                throw new EOFException(
-                        "cannot read %,d bytes at offset %,d of %s: it ends before"
-                                .formatted(length, offset, key));
-            }
-            throw failures.of("read", key, e);
-        }
-        if (bytes.length < length) {
-            throw new EOFException(
-                    "cannot read %,d bytes at offset %,d of %s: it ends after %,d of them"
-                            .formatted(length, offset, key, bytes.length));
-        }
-        if (bytes.length > length) {
-            throw new IOException(
-                    "the server answered a request for %,d bytes at offset %,d of %s with %,d"
-                            .formatted(length, offset, key, bytes.length));
-        }
-        return bytes;
-    }
-
-    private GetObjectRequest getRequest(String key, String range) {
-        return GetObjectRequest.builder()
-                .bucket(bucket)
-                .key(prefix + key)
-                .range(range)
-                .overrideConfiguration(reading)
-                .build();
-    }
-
-    /** The body; a {@link RetryableException} if the connection breaks before its end. */
-    private static byte[] body(GetObjectResponse response, AbortableInputStream in)
-            throws IOException {
-        Long announced = response.contentLength();
-        if (announced != null && announced > MAX_ARRAY) {
+            byte[] content = ResponseBody.read(in, response.contentLength());
+            return new VersionedObject(content, response.eTag());
+        } catch (RequestException e) {
             in.abort();
-            throw new IOException("%,d bytes are too many to be read at once".formatted(announced));
-        }
-        try {
-            if (announced == null) {
-                return in.readAllBytes();
-            }
-            byte[] bytes = new byte[announced.intValue()];
-            int n = in.readNBytes(bytes, 0, bytes.length);
-            if (n < bytes.length) {
-                throw new EOFException("the answer ends after %,d bytes".formatted(n));
-            }
-            return bytes;
-        } catch (IOException e) {
-            throw RetryableException.create("the answer was cut short: " + e.getMessage(), e);
+            throw e;
         }
     }
 
-    HeadObjectResponse head(String key) throws IOException {
-        return send(
-                "look up",
-                key,
-                () ->
-                        client.headObject(
-                                r ->
-                                        r.bucket(bucket)
-                                                .key(prefix + key)
-                                                .overrideConfiguration(reading)));
+    @Override
+    public Head head(String name) throws RequestException {
+        HeadObjectRequest request =
+                HeadObjectRequest.builder()
+                        .bucket(bucket)
+                        .key(name)
+                        .overrideConfiguration(reading)
+                        .build();
+        HeadObjectResponse head = send(() -> client.headObject(request));
+        return new Head(
+                head.contentLength(),
+                head.lastModified(),
+                head.eTag(),
+                head.metadata().get(UPLOAD_MARK));
     }
 
-    /** One page of a listing below a folder of the store; keys in it have the prefix. */
-    ListObjectsV2Response list(String folder, Consumer<ListObjectsV2Request.Builder> what)
-            throws IOException {
-        try {
-            return client.listObjectsV2(
-                    r -> {
-                        r.bucket(bucket).prefix(prefix + folder);
-                        r.overrideConfiguration(asking);
-                        what.accept(r);
-                    });
-        } catch (SdkException e) {
-            IOException failure = failures.of("list", folder, e);
-            // No object is asked for, so that it is the bucket that is missing.
-            throw failure instanceof NoSuchObjectException
-                    ? new IOException("no such bucket: " + bucket, e)
-                    : failure;
+    @Override
+    public Page list(Listing listing) throws RequestException {
+        ListObjectsV2Request request =
+                ListObjectsV2Request.builder()
+                        .bucket(bucket)
+                        .prefix(listing.prefix())
+                        .delimiter(listing.folders() ? "/" : null)
+                        .startAfter(listing.token() == null ? listing.after() : null)
+                        .continuationToken(listing.token())
+                        .maxKeys(listing.limit())
+                        .overrideConfiguration(asking)
+                        .build();
+        ListObjectsV2Response response = send(() -> client.listObjectsV2(request));
+        if (response.isTruncated() == null && response.name() == null) {
+            // The SDK reads an empty body, or any other XML, as a listing without objects.
+            throw new RequestException(Kind.TRANSIENT, "the response is not a listing", null);
         }
-    }
-
-    /** A key as the bucket has it. */
-    String full(String key) {
-        return prefix + key;
-    }
-
-    /** The key of an object of a listing, without the prefix. */
-    String key(String full) {
-        return full.substring(prefix.length());
+        String next =
+                Boolean.FALSE.equals(response.isTruncated())
+                        ? null
+                        : response.nextContinuationToken();
+        boolean stuck = Boolean.TRUE.equals(response.isTruncated()) && StringUtils.isEmpty(next);
+        // The check of access asks for one name and needs no further page.
+        if (stuck && listing.limit() > 1) {
+            throw new RequestException(
+                    Kind.OTHER,
+                    "the listing is truncated, but has no continuation token: the server must"
+                            + " support ListObjectsV2",
+                    null);
+        }
+        return new Page(
+                response.contents().stream()
+                        .map(o -> new ObjectInfo(o.key(), o.size(), o.lastModified()))
+                        .toList(),
+                response.commonPrefixes().stream().map(CommonPrefix::prefix).toList(),
+                next);
     }
 
     // ---- writing ----
 
-    void put(String key, RequestBody body) throws IOException {
-        send(
-                "write",
-                key,
-                () ->
-                        checksums.send(
-                                body,
-                                md5 ->
-                                        client.putObject(
-                                                r ->
-                                                        r.bucket(bucket)
-                                                                .key(prefix + key)
-                                                                .contentMD5(md5)
-                                                                .overrideConfiguration(writing),
-                                                body)));
+    @Override
+    public void put(String name, Payload content) throws RequestException {
+        put(name, content, PutObjectRequest.builder().overrideConfiguration(writing));
+    }
+
+    private String put(String name, Payload content, PutObjectRequest.Builder request)
+            throws RequestException {
+        RequestBody body = body(content);
+        request.bucket(bucket).key(name);
+        return write(body, md5 -> client.putObject(request.contentMD5(md5).build(), body)).eTag();
+    }
+
+    @Override
+    public String putIf(String name, Payload content, String version, String mark)
+            throws RequestException {
+        if (version == null) {
+            return putIfMatch(name, content, null, mark);
+        }
+        Tags known = tags;
+        String unquoted = version.replace("\"", "");
+        if (known != Tags.UNKNOWN) {
+            return putIfMatch(name, content, known == Tags.QUOTED ? version : unquoted, mark);
+        }
+        try {
+            String written = putIfMatch(name, content, version, mark);
+            tags = Tags.QUOTED;
+            return written;
+        } catch (RequestException e) {
+            // Only a refusal of the current ETag can be due to its quotes.
+            if (e.kind() != Kind.CONDITION_FAILED || !version.equals(head(name).version())) {
+                throw e;
+            }
+        }
+        String written = putIfMatch(name, content, unquoted, mark);
+        LOG.info("{} accepts If-Match only without quotes; sending it that way", endpoint);
+        tags = Tags.UNQUOTED;
+        return written;
     }
 
     /**
-     * Writes a small object on a condition (Amazon S3 user guide, "Conditional writes"). That the
-     * answer to a first attempt was lost shows in a second one being refused; the object says then
-     * whether it is the one that was written.
-     *
-     * @param tag ETag of the object that is replaced; null for none
-     * @return its new ETag
+     * @param tag null if the object must not exist
      */
-    String putIf(String tag, String key, RequestBody body) throws IOException {
-        String mark = UUID.randomUUID().toString();
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return checksums
-                        .send(
-                                body,
-                                md5 ->
-                                        client.putObject(
-                                                r ->
-                                                        r.bucket(bucket)
-                                                                .key(prefix + key)
-                                                                .contentMD5(md5)
-                                                                .metadata(
-                                                                        Map.of(UPLOAD_MARK, mark))
-                                                                .ifMatch(tag)
-                                                                .ifNoneMatch(
-                                                                        tag == null ? "*" : null)
-                                                                .overrideConfiguration(
-                                                                        writingOnCondition),
-                                                body))
-                        .eTag();
-            } catch (SdkException e) {
-                if (S3Failures.isRefusedCondition(e)) {
-                    return ownTag(key, mark);
-                }
-                if (S3Failures.isUnsupportedCondition(e)) {
-                    throw new UnsupportedConditionException(
-                            failures.of("conditionally write", key, e).getMessage(), e);
-                }
-                if (!S3Failures.isConflict(e) || attempt == CONFLICTS) {
-                    throw failures.of("write", key, e);
-                }
-            }
+    private String putIfMatch(String name, Payload content, String tag, String mark)
+            throws RequestException {
+        try {
+            return put(
+                    name,
+                    content,
+                    PutObjectRequest.builder()
+                            .metadata(Map.of(UPLOAD_MARK, mark))
+                            .ifMatch(tag)
+                            .ifNoneMatch(tag == null ? "*" : null)
+                            .overrideConfiguration(writingOnCondition));
+        } catch (RequestException e) {
+            throw S3Failures.ofConditional(e);
         }
     }
 
-    /** The ETag of an object that was written with this mark. */
-    private String ownTag(String key, String mark) throws IOException {
-        try {
-            HeadObjectResponse found = head(key);
-            if (mark.equals(found.metadata().get(UPLOAD_MARK))) {
-                return found.eTag();
-            }
-        } catch (NoSuchObjectException gone) {
-            // It is not in the state that was expected, either.
-        }
-        throw new PreconditionFailedException(key);
-    }
-
-    void delete(String key) throws IOException {
-        try {
-            checksums.send(
-                    RequestBody.empty(),
-                    md5 ->
-                            client.deleteObject(
-                                    r ->
-                                            r.bucket(bucket)
-                                                    .key(prefix + key)
-                                                    .overrideConfiguration(deleting(md5))));
-        } catch (SdkException e) {
-            if (!S3Failures.isMissing(e)) {
-                throw failures.of("delete", key, e);
-            }
-        }
+    @Override
+    public void delete(String name) throws RequestException {
+        DeleteObjectRequest.Builder request = DeleteObjectRequest.builder().bucket(bucket).key(name);
+        write(
+                RequestBody.empty(),
+                md5 -> client.deleteObject(request.overrideConfiguration(deleting(md5)).build()));
     }
 
     private AwsRequestOverrideConfiguration deleting(String md5) {
         return md5 == null ? asking : asking.toBuilder().putHeader("Content-MD5", md5).build();
     }
 
-    /** Copies within the bucket, which S3 does at once only up to 5 GiB. */
-    void copy(String from, String to) throws IOException {
-        send(
-                "copy",
-                from,
-                () ->
-                        client.copyObject(
-                                r ->
-                                        r.sourceBucket(bucket)
-                                                .sourceKey(prefix + from)
-                                                .destinationBucket(bucket)
-                                                .destinationKey(prefix + to)
-                                                .overrideConfiguration(copying)));
+    @Override
+    public void copy(String from, String to) throws RequestException {
+        CopyObjectRequest request =
+                CopyObjectRequest.builder()
+                        .sourceBucket(bucket)
+                        .sourceKey(from)
+                        .destinationBucket(bucket)
+                        .destinationKey(to)
+                        .overrideConfiguration(copying)
+                        .build();
+        send(() -> client.copyObject(request));
     }
 
-    // ---- writing in parts ----
-
-    /**
-     * Begins an upload.
-     *
-     * @param mark tells it from other uploads to the same key
-     * @return its id
-     */
-    String beginUpload(String key, String mark) throws IOException {
-        return send(
-                "write",
-                key,
-                () ->
-                        client.createMultipartUpload(
-                                        r ->
-                                                r.bucket(bucket)
-                                                        .key(prefix + key)
-                                                        .metadata(Map.of(UPLOAD_MARK, mark))
-                                                        .overrideConfiguration(writing))
-                                .uploadId());
-    }
-
-    CompletedPart uploadPart(String key, String upload, int number, RequestBody body)
-            throws IOException {
-        String tag =
-                send(
-                        "write",
-                        key,
-                        () ->
-                                checksums
-                                        .send(
-                                                body,
-                                                md5 ->
-                                                        client.uploadPart(
-                                                                r ->
-                                                                        r.bucket(bucket)
-                                                                                .key(prefix + key)
-                                                                                .uploadId(upload)
-                                                                                .partNumber(number)
-                                                                                .contentMD5(md5)
-                                                                                .overrideConfiguration(
-                                                                                        writingPart),
-                                                                body))
-                                        .eTag());
-        return CompletedPart.builder().partNumber(number).eTag(tag).build();
-    }
-
-    /** A part that is a range of another object. */
-    CompletedPart copyPart(
-            String from, String key, String upload, int number, long offset, long length)
-            throws IOException {
-        CopyPartResult result =
-                send(
-                        "copy",
-                        from,
-                        () ->
-                                client.uploadPartCopy(
-                                                r ->
-                                                        r.sourceBucket(bucket)
-                                                                .sourceKey(prefix + from)
-                                                                .copySourceRange(
-                                                                        "bytes="
-                                                                                + offset
-                                                                                + '-'
-                                                                                + (offset + length
-                                                                                        - 1))
-                                                                .destinationBucket(bucket)
-                                                                .destinationKey(prefix + key)
-                                                                .uploadId(upload)
-                                                                .partNumber(number)
-                                                                .overrideConfiguration(copyingPart))
-                                        .copyPartResult());
-        return CompletedPart.builder().partNumber(number).eTag(result.eTag()).build();
-    }
-
-    /**
-     * Makes an object of its parts. That the answer to a first attempt was lost shows in a second
-     * one finding the upload gone; the object says then whether it is this upload's.
-     *
-     * @param parts in order
-     */
-    void completeUpload(String key, String upload, String mark, List<CompletedPart> parts)
-            throws IOException {
-        try {
-            client.completeMultipartUpload(
-                    r ->
-                            r.bucket(bucket)
-                                    .key(prefix + key)
-                                    .uploadId(upload)
-                                    .multipartUpload(m -> m.parts(parts))
-                                    .overrideConfiguration(completing));
-        } catch (SdkException e) {
-            if (!S3Failures.isUploadGone(e)) {
-                throw failures.of("write", key, e);
-            }
-            if (!isMarked(key, mark)) {
-                throw new IOException(
-                        "the upload of " + key + " was ended by somebody else before it was whole",
-                        e);
-            }
-        }
-    }
-
-    private boolean isMarked(String key, String mark) throws IOException {
-        try {
-            return mark.equals(head(key).metadata().get(UPLOAD_MARK));
-        } catch (NoSuchObjectException e) {
-            return false;
-        }
-    }
-
-    /** Gives up an upload; fine if it has ended. */
-    void abortUpload(String key, String upload) throws IOException {
-        try {
-            client.abortMultipartUpload(
-                    r ->
-                            r.bucket(bucket)
-                                    .key(prefix + key)
-                                    .uploadId(upload)
-                                    .overrideConfiguration(asking));
-        } catch (SdkException e) {
-            if (!S3Failures.isUploadGone(e)) {
-                throw failures.of("abort writing", key, e);
-            }
-        }
+    @Override
+    public Upload upload(String name, String mark) throws RequestException {
+        CreateMultipartUploadRequest request =
+                CreateMultipartUploadRequest.builder()
+                        .bucket(bucket)
+                        .key(name)
+                        .metadata(Map.of(UPLOAD_MARK, mark))
+                        .overrideConfiguration(writing)
+                        .build();
+        return new Parts(name, send(() -> client.createMultipartUpload(request)).uploadId());
     }
 
     @Override
     public void close() {
         client.close();
+    }
+
+    /** A multipart upload. */
+    private final class Parts implements Upload {
+        private final String name;
+        private final String id;
+        private final Map<Integer, CompletedPart> sent = new ConcurrentSkipListMap<>();
+
+        Parts(String name, String id) {
+            this.name = name;
+            this.id = id;
+        }
+
+        @Override
+        public void part(int number, Payload content, boolean last) throws RequestException {
+            RequestBody body = body(content);
+            UploadPartRequest.Builder request =
+                    UploadPartRequest.builder()
+                            .bucket(bucket)
+                            .key(name)
+                            .uploadId(id)
+                            .partNumber(number)
+                            .overrideConfiguration(writingPart);
+            String tag =
+                    write(body, md5 -> client.uploadPart(request.contentMD5(md5).build(), body))
+                            .eTag();
+            sent.put(number, CompletedPart.builder().partNumber(number).eTag(tag).build());
+        }
+
+        @Override
+        public void complete() throws RequestException {
+            CompleteMultipartUploadRequest request =
+                    CompleteMultipartUploadRequest.builder()
+                            .bucket(bucket)
+                            .key(name)
+                            .uploadId(id)
+                            .multipartUpload(m -> m.parts(List.copyOf(sent.values())))
+                            .overrideConfiguration(completing)
+                            .build();
+            send(() -> client.completeMultipartUpload(request));
+        }
+
+        @Override
+        public void abort() throws RequestException {
+            send(
+                    () ->
+                            client.abortMultipartUpload(
+                                    r ->
+                                            r.bucket(bucket)
+                                                    .key(name)
+                                                    .uploadId(id)
+                                                    .overrideConfiguration(asking)));
+        }
     }
 }

@@ -1,6 +1,7 @@
 package io.tempo.core.storage.s3;
 
 import io.tempo.core.config.S3Config;
+import io.tempo.core.storage.bucket.RequestMetrics;
 
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -12,14 +13,16 @@ import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.interceptor.Context;
+import software.amazon.awssdk.core.interceptor.ExecutionAttribute;
+import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
 import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
 import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
-import software.amazon.awssdk.retries.StandardRetryStrategy;
-import software.amazon.awssdk.retries.api.BackoffStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.S3Configuration;
@@ -28,10 +31,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 
-import javax.xml.stream.XMLStreamException;
-
 /**
- * Makes a client of a configuration.
+ * Makes a client of a configuration. It does not retry: {@link S3ObjectStore} does.
  *
  * <p>Over Apache's HTTP client, whose calls block, which virtual threads make cheap: it keeps as
  * many connections as there are reads at a time, where {@code HttpURLConnection} keeps five and
@@ -79,8 +80,8 @@ final class S3Connection {
                             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                             .overrideConfiguration(
                                     o ->
-                                            o.retryStrategy(retries(config))
-                                                    .addExecutionInterceptor(metrics)
+                                            o.retryStrategy(AwsRetryStrategy.doNotRetry())
+                                                    .addExecutionInterceptor(new Timing(metrics))
                                                     .addExecutionInterceptor(regions));
             if (endpoint.override().isPresent()) {
                 builder.endpointOverride(endpoint.override().get());
@@ -140,24 +141,24 @@ final class S3Connection {
         }
     }
 
-    private static StandardRetryStrategy retries(S3Config config) {
-        Duration first = atLeastAMilli(config.retryBackoffInitial());
-        Duration most = atLeastAMilli(config.retryBackoffMax());
-        BackoffStrategy wait =
-                BackoffStrategy.exponentialDelay(first, most.compareTo(first) < 0 ? first : most);
-        return AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                .maxAttempts(Math.max(1, config.retryMaxAttempts()))
-                .backoffStrategy(wait)
-                .throttlingBackoffStrategy(wait)
-                // It counts the failures of all requests together: after a burst of SlowDown, each
-                // would fail at its first.
-                .circuitBreakerEnabled(false)
-                // The SDK takes an answer that was cut short for a malformed one.
-                .retryOnExceptionOrCause(XMLStreamException.class)
-                .build();
-    }
+    private record Timing(RequestMetrics metrics) implements ExecutionInterceptor {
 
-    private static Duration atLeastAMilli(Duration wait) {
-        return wait.toMillis() < 1 ? Duration.ofMillis(1) : wait;
+        private static final ExecutionAttribute<Long> BEGAN =
+                new ExecutionAttribute<>("io.tempo.began");
+
+        @Override
+        public void beforeTransmission(
+                Context.BeforeTransmission context, ExecutionAttributes attributes) {
+            attributes.putAttribute(BEGAN, System.nanoTime());
+        }
+
+        @Override
+        public void afterTransmission(
+                Context.AfterTransmission context, ExecutionAttributes attributes) {
+            metrics.answered(
+                    context.httpRequest().method().name(),
+                    context.httpResponse().statusCode(),
+                    attributes.getAttribute(BEGAN));
+        }
     }
 }

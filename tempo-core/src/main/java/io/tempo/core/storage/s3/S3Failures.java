@@ -1,7 +1,7 @@
 package io.tempo.core.storage.s3;
 
-import io.tempo.core.storage.ForbiddenObjectException;
-import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.bucket.RequestException;
+import io.tempo.core.storage.bucket.RequestException.Kind;
 
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
@@ -9,91 +9,70 @@ import software.amazon.awssdk.core.exception.AbortedException;
 import software.amazon.awssdk.core.exception.SdkException;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.Set;
 
+import javax.xml.stream.XMLStreamException;
+
 /**
- * Makes of the SDK's exceptions those of an object store: which object, what S3 said. S3 answers
- * with the name of what is wrong, never with a secret, and neither does the SDK.
+ * Classifies the SDK's exceptions. S3 answers with the name of what is wrong, never with a secret,
+ * and neither does the SDK.
  */
 final class S3Failures {
 
-    private static final int FORBIDDEN = 403;
-    private static final int NOT_FOUND = 404;
     private static final int CONFLICT = 409;
-    private static final int PRECONDITION_FAILED = 412;
-    private static final int RANGE_NOT_SATISFIABLE = 416;
 
     /** Bad request, method not allowed, not implemented. */
     private static final Set<Integer> UNSUPPORTED = Set.of(400, 405, 501);
 
-    private final String bucket;
-    private final String prefix;
-    private final String endpoint;
+    /** Errors that are worth a retry whatever their status is. */
+    private static final Set<String> TRANSIENT =
+            Set.of("RequestTimeout", "InternalError", "PriorRequestNotComplete");
 
-    S3Failures(String bucket, String prefix, String endpoint) {
-        this.bucket = bucket;
-        this.prefix = prefix;
-        this.endpoint = endpoint;
-    }
+    private S3Failures() {}
 
-    /**
-     * @param what was tried: "read", "write"
-     * @param key as this store's callers know it
-     */
-    IOException of(String what, String key, SdkException e) {
-        if (e instanceof AbortedException || Thread.currentThread().isInterrupted()) {
+    static RequestException of(SdkException e) {
+        if (e instanceof AbortedException) {
             Thread.currentThread().interrupt();
-            InterruptedIOException interrupted =
-                    new InterruptedIOException("interrupted: " + message(what, key));
-            interrupted.initCause(e);
-            return interrupted;
         }
-        if (isMissing(e)) {
-            return new NoSuchObjectException(key, e);
+        if (e instanceof AwsServiceException refused) {
+            return new RequestException(kind(refused), reason(refused), e);
         }
-        String message = message(what, key) + ": " + reason(e);
-        return isForbidden(e)
-                ? new ForbiddenObjectException(message, e)
-                : new IOException(message, e);
+        boolean broken = e.retryable();
+        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+            if (cause instanceof RequestException ofBody) {
+                return ofBody;
+            }
+            // The SDK takes a response that was cut short for a malformed one.
+            broken |= cause instanceof IOException || cause instanceof XMLStreamException;
+        }
+        return new RequestException(broken ? Kind.TRANSIENT : Kind.OTHER, e.getMessage(), e);
     }
 
-    /** Whether an object, and not a bucket, is not there. */
-    static boolean isMissing(SdkException e) {
-        return e instanceof AwsServiceException s
-                && s.statusCode() == NOT_FOUND
-                && !code(s).equals("NoSuchBucket")
-                && !code(s).equals("NoSuchUpload");
+    /** The same for a conditional write (Amazon S3 user guide, "Conditional writes"). */
+    static RequestException ofConditional(RequestException e) {
+        if (e.kind() != Kind.TRANSIENT && e.getCause() instanceof AwsServiceException refused) {
+            if (refused.statusCode() == CONFLICT) {
+                return new RequestException(Kind.TRANSIENT, e.getMessage(), refused);
+            }
+            if (UNSUPPORTED.contains(refused.statusCode())) {
+                return new RequestException(Kind.CONDITION_UNSUPPORTED, e.getMessage(), refused);
+            }
+        }
+        return e;
     }
 
-    /** No permission, an object in an archive, or one that is encrypted with another key. */
-    private static boolean isForbidden(SdkException e) {
-        return e instanceof AwsServiceException s
-                && (s.statusCode() == FORBIDDEN || code(s).equals("InvalidRequest"));
-    }
-
-    /** Whether an upload in parts has been ended, one way or the other. */
-    static boolean isUploadGone(SdkException e) {
-        return e instanceof AwsServiceException s && code(s).equals("NoSuchUpload");
-    }
-
-    /**
-     * Whether a conditional write was refused because of what is there. Where the object that it
-     * would replace is gone, Amazon answers 404, others 412.
-     */
-    static boolean isRefusedCondition(SdkException e) {
-        return isMissing(e)
-                || (e instanceof AwsServiceException s && s.statusCode() == PRECONDITION_FAILED);
-    }
-
-    /** Whether a conditional write met another write of the object, and is to be made again. */
-    static boolean isConflict(SdkException e) {
-        return e instanceof AwsServiceException s && s.statusCode() == CONFLICT;
-    }
-
-    /** Whether a server does not know conditional writes; it says so in different ways. */
-    static boolean isUnsupportedCondition(SdkException e) {
-        return e instanceof AwsServiceException s && UNSUPPORTED.contains(s.statusCode());
+    private static Kind kind(AwsServiceException e) {
+        // After a clock skew the SDK signs with the server's time.
+        if (e.isThrottlingException() || e.isClockSkewException() || TRANSIENT.contains(code(e))) {
+            return Kind.TRANSIENT;
+        }
+        return switch (code(e)) {
+            case "NoSuchBucket" -> Kind.OTHER;
+            case "NoSuchUpload" -> Kind.UPLOAD_GONE;
+            // An object that is encrypted with another key.
+            case "InvalidRequest" -> Kind.FORBIDDEN;
+            default -> Kind.of(e.statusCode());
+        };
     }
 
     private static String code(AwsServiceException e) {
@@ -101,31 +80,17 @@ final class S3Failures {
         return details == null || details.errorCode() == null ? "" : details.errorCode();
     }
 
-    static boolean isBeyondEnd(SdkException e) {
-        return e instanceof AwsServiceException s && s.statusCode() == RANGE_NOT_SATISFIABLE;
-    }
-
-    private String message(String what, String key) {
-        return "cannot %s s3://%s/%s%s at %s".formatted(what, bucket, prefix, key, endpoint);
-    }
-
-    private static String reason(SdkException e) {
-        if (!(e instanceof AwsServiceException s)) {
-            return e.getMessage();
+    private static String reason(AwsServiceException e) {
+        StringBuilder reason = new StringBuilder("status ").append(e.statusCode());
+        if (!code(e).isEmpty()) {
+            reason.append(' ').append(code(e));
         }
-        StringBuilder reason = new StringBuilder("status ").append(s.statusCode());
-        if (!code(s).isEmpty()) {
-            reason.append(' ').append(code(s));
-        }
-        AwsErrorDetails details = s.awsErrorDetails();
+        AwsErrorDetails details = e.awsErrorDetails();
         if (details != null && details.errorMessage() != null) {
             reason.append(", ").append(details.errorMessage());
         }
-        if (s.requestId() != null) {
-            reason.append(", request ").append(s.requestId());
-        }
-        if (s.numAttempts() > 1) {
-            reason.append(", after ").append(s.numAttempts()).append(" attempts");
+        if (e.requestId() != null) {
+            reason.append(", request ").append(e.requestId());
         }
         return reason.toString();
     }

@@ -1,4 +1,4 @@
-package io.tempo.core.storage.s3;
+package io.tempo.core.storage.bucket;
 
 import io.micrometer.core.instrument.Counter;
 import io.tempo.core.storage.NoSuchObjectException;
@@ -81,7 +81,7 @@ final class HedgedReads {
 
     private static <T> Thread start(Read<T> read, BlockingQueue<Outcome<T>> outcomes) {
         return Thread.ofVirtual()
-                .name("s3-read")
+                .name("hedged-read")
                 .start(
                         () -> {
                             try {

@@ -1,4 +1,4 @@
-package io.tempo.core.storage.s3;
+package io.tempo.core.storage.bucket;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

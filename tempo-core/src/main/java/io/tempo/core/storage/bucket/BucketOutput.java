@@ -1,10 +1,7 @@
-package io.tempo.core.storage.s3;
+package io.tempo.core.storage.bucket;
 
 import io.tempo.core.storage.ObjectOutput;
 
-import software.amazon.awssdk.core.sync.RequestBody;
-
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Arrays;
@@ -16,11 +13,11 @@ import java.util.concurrent.FutureTask;
  * Writes an object whose size is not known: as one request if it is small, otherwise in parts, one
  * of which is sent while the next one is filled. Holds the bytes of two parts.
  */
-final class S3ObjectOutput extends ObjectOutput {
+final class BucketOutput extends ObjectOutput {
 
     private static final int INITIAL_BYTES = 64 << 10;
 
-    private final S3Bucket bucket;
+    private final BucketClient client;
     private final String key;
     private final PartSizes sizes;
     private byte[] buffer = new byte[INITIAL_BYTES];
@@ -31,8 +28,8 @@ final class S3ObjectOutput extends ObjectOutput {
     private Thread sender;
     private boolean over;
 
-    S3ObjectOutput(S3Bucket bucket, String key, PartSizes sizes) {
-        this.bucket = bucket;
+    BucketOutput(BucketClient client, String key, PartSizes sizes) {
+        this.client = client;
         this.key = key;
         this.sizes = sizes;
     }
@@ -49,7 +46,7 @@ final class S3ObjectOutput extends ObjectOutput {
         for (int done = 0; done < count; ) {
             int partSize = sizes.forPart(nextPart);
             if (length == partSize) {
-                sendPart();
+                sendPart(false);
                 partSize = sizes.forPart(nextPart);
             }
             int n = Math.min(count - done, partSize - length);
@@ -68,10 +65,10 @@ final class S3ObjectOutput extends ObjectOutput {
     }
 
     /** Sends what is in the buffer and goes on with another one. */
-    private void sendPart() throws IOException {
+    private void sendPart(boolean last) throws IOException {
         byte[] spare = awaitSent();
         if (upload == null) {
-            upload = new MultipartUpload(bucket, key);
+            upload = new MultipartUpload(client, key);
         }
         byte[] part = buffer;
         int partLength = length;
@@ -79,19 +76,12 @@ final class S3ObjectOutput extends ObjectOutput {
         sending =
                 new FutureTask<>(
                         () -> {
-                            upload.part(number, body(part, partLength));
+                            upload.part(number, Payload.of(part, partLength), last);
                             return part;
                         });
-        sender = Thread.ofVirtual().name("s3-upload").start(sending);
+        sender = Thread.ofVirtual().name("part-upload").start(sending);
         buffer = spare == null ? new byte[part.length] : spare;
         length = 0;
-    }
-
-    private static RequestBody body(byte[] bytes, int length) {
-        return RequestBody.fromContentProvider(
-                () -> new ByteArrayInputStream(bytes, 0, length),
-                length,
-                S3ObjectStore.CONTENT_TYPE);
     }
 
     /** Waits for the part that is being sent; its buffer, or null if there is none. */
@@ -120,9 +110,9 @@ final class S3ObjectOutput extends ObjectOutput {
         checkOpen();
         if (nextPart == 1) {
             over = true;
-            bucket.put(key, body(buffer, length));
+            client.put(key, Payload.of(buffer, length));
         } else {
-            sendPart();
+            sendPart(true);
             awaitSent();
             over = true;
             upload.complete();

@@ -1,12 +1,15 @@
-package io.tempo.core.storage.s3;
+package io.tempo.core.storage.bucket;
 
 /**
  * How an object is cut into parts: S3 takes 10,000, of 5 MiB to 5 GiB each, only the last one may
- * be smaller.
+ * be smaller. The limits of the other clouds are wider.
  *
  * @param first bytes of the first parts
  */
-record PartSizes(int first) {
+public record PartSizes(int first) {
+
+    /** Google Cloud Storage takes only multiples of this. */
+    public static final int UNIT = 256 << 10;
 
     private static final int DEFAULT = 16 << 20;
     private static final int LARGEST = 512 << 20;
@@ -14,15 +17,17 @@ record PartSizes(int first) {
     private static final int PARTS_OF_A_SIZE = 1500;
 
     /**
+     * The sizes for a configured first size.
+     *
      * @param configured 0 for the default
      */
-    static PartSizes of(long configured) {
+    public static PartSizes of(long configured) {
         return new PartSizes(configured == 0 ? DEFAULT : (int) Math.min(configured, LARGEST));
     }
 
     /** Of an object whose size is known, for all parts but the last. */
     long forObject(long size) {
-        return Math.max(first, Math.ceilDiv(size, (long) MAX_PARTS));
+        return Math.max(first, Math.ceilDiv(size, (long) MAX_PARTS * UNIT) * UNIT);
     }
 
     /**

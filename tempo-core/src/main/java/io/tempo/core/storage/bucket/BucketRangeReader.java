@@ -1,4 +1,4 @@
-package io.tempo.core.storage.s3;
+package io.tempo.core.storage.bucket;
 
 import io.tempo.core.parquet.RangeReader;
 import io.tempo.core.storage.Ranges;
@@ -8,15 +8,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /** Reads ranges of one object, each with a request of its own. */
-final class S3RangeReader implements RangeReader {
+final class BucketRangeReader implements RangeReader {
 
-    private final S3Bucket bucket;
+    private final BucketClient client;
     private final HedgedReads hedged;
     private final String key;
     private final long size;
 
-    S3RangeReader(S3Bucket bucket, HedgedReads hedged, String key, long size) {
-        this.bucket = bucket;
+    BucketRangeReader(BucketClient client, HedgedReads hedged, String key, long size) {
+        this.client = client;
         this.hedged = hedged;
         this.key = key;
         this.size = size;
@@ -35,7 +35,17 @@ final class S3RangeReader implements RangeReader {
         if (length == 0) {
             return ByteBuffer.allocate(0);
         }
-        return ByteBuffer.wrap(hedged.read(() -> bucket.get(key, offset, length)));
+        BucketClient.Request<byte[]> range = (bucket, name) -> bucket.get(name, offset, length);
+        byte[] bytes = hedged.read(() -> client.read("read", key, range));
+        if (bytes.length < length) {
+            throw new EOFException(Ranges.beyond(key, offset, length, offset + bytes.length));
+        }
+        if (bytes.length > length) {
+            throw new IOException(
+                    "the server answered a request for %,d bytes at offset %,d of %s with %,d"
+                            .formatted(length, offset, key, bytes.length));
+        }
+        return ByteBuffer.wrap(bytes);
     }
 
     /**

@@ -1,0 +1,120 @@
+package io.tempo.core.storage.bucket;
+
+import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.VersionedObject;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * The API of one bucket, or of one container at Azure. Names are the bucket's own, including the
+ * configured prefix. Methods do not retry, and each must be safe to call again after a failure.
+ * Thread-safe.
+ */
+public interface Bucket extends AutoCloseable {
+
+    /** How long a server may send nothing before a request fails. */
+    Duration SILENCE = Duration.ofSeconds(30);
+
+    /** Time limit of a read. No retry begins after it. */
+    Duration READ_LIMIT = Duration.ofMinutes(2);
+
+    /** Time limit of a write, of which the longest is a part. No retry begins after it. */
+    Duration WRITE_LIMIT = Duration.ofMinutes(15);
+
+    /** Time limit of a conditional write; short, because leases are renewed with these. */
+    Duration CONDITIONAL_WRITE_LIMIT = Duration.ofSeconds(15);
+
+    /**
+     * The properties of an object.
+     *
+     * @param size in bytes
+     * @param version as in {@link VersionedObject}
+     * @param mark of the write that made the object; null if it has none
+     */
+    record Head(long size, Instant modified, String version, String mark) {}
+
+    /**
+     * A request for one page of a listing.
+     *
+     * @param folders whether to group names by their next path element
+     * @param after a name up to which objects may be left out; null for none
+     * @param token {@link Page#next} of the previous page; null for the first page
+     * @param limit of names on the page
+     */
+    record Listing(String prefix, boolean folders, String after, String token, int limit) {}
+
+    /**
+     * One page of a listing. Any page may be empty, also one that is not the last.
+     *
+     * @param objects in ascending order of their names
+     * @param folders each ending with a slash
+     * @param next token of the next page; null or empty on the last page
+     */
+    record Page(List<ObjectInfo> objects, List<String> folders, String next) {
+
+        boolean isLast() {
+            return next == null || next.isEmpty();
+        }
+    }
+
+    /** An object that is written in parts, and is not visible before its last part is sent. */
+    interface Upload {
+
+        /**
+         * Sends a part. Called for up to {@link BucketSettings#parallelParts} parts at a time.
+         *
+         * @param number from 1
+         */
+        void part(int number, Payload content, boolean last) throws RequestException;
+
+        /** Makes the object visible, after all parts were sent. */
+        void complete() throws RequestException;
+
+        /** Discards the parts. */
+        void abort() throws RequestException;
+    }
+
+    /** The bucket as a URL that ends with a slash, such as {@code s3://traces/}. */
+    String url();
+
+    /** The server, for messages. */
+    String endpoint();
+
+    /** Reads a whole object. */
+    VersionedObject get(String name) throws RequestException;
+
+    /** Reads a range of at least one byte; returns fewer bytes if the object ends within it. */
+    byte[] get(String name, long offset, int length) throws RequestException;
+
+    Head head(String name) throws RequestException;
+
+    Page list(Listing listing) throws RequestException;
+
+    void put(String name, Payload content) throws RequestException;
+
+    /**
+     * Writes an object if its current version is the expected one.
+     *
+     * @param version null if the object must not exist
+     * @param mark stored with the object for {@link Head#mark}
+     * @return the new version
+     */
+    String putIf(String name, Payload content, String version, String mark) throws RequestException;
+
+    /**
+     * Begins an upload in parts.
+     *
+     * @param mark a UUID, stored with the object for {@link Head#mark}
+     */
+    Upload upload(String name, String mark) throws RequestException;
+
+    /** Copies an object of at most {@link BucketSettings#largestCopy} bytes. */
+    void copy(String from, String to) throws RequestException;
+
+    void delete(String name) throws RequestException;
+
+    @Override
+    void close();
+}

@@ -1,0 +1,160 @@
+package io.tempo.core.storage.bucket;
+
+import io.tempo.core.storage.ForbiddenObjectException;
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.PreconditionFailedException;
+import io.tempo.core.storage.UnsupportedConditionException;
+import io.tempo.core.storage.bucket.RequestException.Kind;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Sends requests to a bucket: adds the prefix to keys, retries transient failures with jittered
+ * back-off, and turns the others into the exceptions of an object store. Thread-safe.
+ */
+final class BucketClient {
+
+    /** A request that returns a result; {@code name} is the key with its prefix. */
+    @FunctionalInterface
+    interface Request<T> {
+        T send(Bucket bucket, String name) throws RequestException;
+    }
+
+    /** A request without a result. */
+    @FunctionalInterface
+    interface Write {
+        void send(Bucket bucket, String name) throws RequestException;
+    }
+
+    /** An upload in parts was already completed or aborted. */
+    static final class UploadGoneException extends IOException {
+
+        private static final long serialVersionUID = 1L;
+
+        UploadGoneException(String message, Throwable cause) {
+            super(message, cause);
+        }
+    }
+
+    private final Bucket bucket;
+    private final BucketSettings settings;
+
+    BucketClient(Bucket bucket, BucketSettings settings) {
+        this.bucket = bucket;
+        this.settings = settings;
+    }
+
+    /** The name of a key in the bucket. */
+    String name(String key) {
+        return settings.prefix() + key;
+    }
+
+    /** The key of a name in the bucket. */
+    String key(String name) {
+        return name.substring(settings.prefix().length());
+    }
+
+    <T> T read(String verb, String key, Request<T> request) throws IOException {
+        return send(verb, key, Bucket.READ_LIMIT, request);
+    }
+
+    void write(String verb, String key, Write write) throws IOException {
+        write(verb, key, Bucket.WRITE_LIMIT, write);
+    }
+
+    void write(String verb, String key, Duration limit, Write write) throws IOException {
+        send(
+                verb,
+                key,
+                limit,
+                (to, name) -> {
+                    write.send(to, name);
+                    return null;
+                });
+    }
+
+    void put(String key, Payload content) throws IOException {
+        write("write", key, (to, name) -> to.put(name, content));
+    }
+
+    Bucket.Head head(String key) throws IOException {
+        return read("look up", key, Bucket::head);
+    }
+
+    /**
+     * The version of an object if the write with this mark made it, otherwise null. If the response
+     * to a write is lost, its retry can be refused; only the mark shows that it succeeded.
+     */
+    String versionIfMarked(String key, String mark) throws IOException {
+        try {
+            Bucket.Head head = head(key);
+            return mark.equals(head.mark()) ? head.version() : null;
+        } catch (NoSuchObjectException e) {
+            return null;
+        }
+    }
+
+    /**
+     * Sends a request until it succeeds or fails for good.
+     *
+     * @param verb for messages: "read", "write"
+     * @param limit after which no further attempt begins
+     */
+    <T> T send(String verb, String key, Duration limit, Request<T> request) throws IOException {
+        long began = System.nanoTime();
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return request.send(bucket, name(key));
+            } catch (RequestException e) {
+                if (Thread.currentThread().isInterrupted()) {
+                    throw interrupted(verb, key, e);
+                }
+                long longest = settings.backoff().after(attempt).toNanos();
+                long pause = ThreadLocalRandom.current().nextLong(longest / 2, longest);
+                if (e.kind() != Kind.TRANSIENT
+                        || attempt >= settings.attempts()
+                        || System.nanoTime() - began + pause >= limit.toNanos()) {
+                    throw failure(verb, key, e, attempt);
+                }
+                try {
+                    Thread.sleep(Duration.ofNanos(pause));
+                } catch (InterruptedException stopped) {
+                    Thread.currentThread().interrupt();
+                    throw interrupted(verb, key, stopped);
+                }
+            }
+        }
+    }
+
+    private IOException failure(String verb, String key, RequestException e, int attempts) {
+        String message =
+                cannot(verb, key)
+                        + ": "
+                        + e.getMessage()
+                        + (attempts > 1 ? ", after " + attempts + " attempts" : "");
+        return switch (e.kind()) {
+            case MISSING -> new NoSuchObjectException(key, e.getCause());
+            case FORBIDDEN -> new ForbiddenObjectException(message, e.getCause());
+            case CONDITION_FAILED -> new PreconditionFailedException(key);
+            case CONDITION_UNSUPPORTED -> new UnsupportedConditionException(message, e.getCause());
+            case BEYOND_END -> new EOFException(message);
+            case UPLOAD_GONE -> new UploadGoneException(message, e.getCause());
+            case TRANSIENT, OTHER -> new IOException(message, e.getCause());
+        };
+    }
+
+    private IOException interrupted(String verb, String key, Exception cause) {
+        IOException e = new InterruptedIOException("interrupted: " + cannot(verb, key));
+        e.initCause(cause);
+        return e;
+    }
+
+    /** The beginning of an error message, which names the object and the server. */
+    String cannot(String verb, String key) {
+        return "cannot %s %s%s at %s".formatted(verb, bucket.url(), name(key), bucket.endpoint());
+    }
+}

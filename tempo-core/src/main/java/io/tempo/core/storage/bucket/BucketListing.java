@@ -1,0 +1,142 @@
+package io.tempo.core.storage.bucket;
+
+import io.tempo.core.storage.Concurrently;
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.bucket.Bucket.Listing;
+import io.tempo.core.storage.bucket.Bucket.Page;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
+
+/**
+ * Lists a bucket page by page. A listing is complete or fails: callers delete data because of it.
+ * Only a missing continuation token ends it, never an empty page.
+ *
+ * <p>The names after the first page are listed in parallel ranges. These are cut so that random
+ * block ids have equal shares, and are correct for any other names as well.
+ */
+final class BucketListing {
+
+    private static final int PAGE_NAMES = 1000;
+
+    private final BucketClient client;
+    private final int concurrency;
+
+    /** Names after {@code after}, up to and including {@code last}; null for no end. */
+    private record Range(String after, String last) {}
+
+    BucketListing(BucketClient client, int concurrency) {
+        this.client = client;
+        this.concurrency = concurrency;
+    }
+
+    /** Fails if the bucket does not exist or may not be listed. */
+    void check() throws IOException {
+        page("", new Listing(client.name(""), false, null, null, 1));
+    }
+
+    List<ObjectInfo> objects(String prefix) throws IOException {
+        NavigableMap<String, ObjectInfo> found = new ConcurrentSkipListMap<>();
+        Page last =
+                pages(
+                        prefix,
+                        false,
+                        null,
+                        page -> add(page, null, found) && (concurrency == 1 || found.isEmpty()));
+        if (!last.isLast()) {
+            Concurrently.forEach(
+                    ranges(client.name(prefix), last.objects().getLast().key()),
+                    concurrency,
+                    range -> pages(prefix, false, range.after, p -> add(p, range.last, found)));
+        }
+        return new ArrayList<>(found.values());
+    }
+
+    List<String> folders(String prefix) throws IOException {
+        TreeSet<String> folders = new TreeSet<>();
+        int from = client.name(prefix).length();
+        pages(
+                prefix,
+                true,
+                null,
+                page -> {
+                    page.folders().forEach(f -> folders.add(f.substring(from, f.length() - 1)));
+                    return true;
+                });
+        folders.remove("");
+        return List.copyOf(folders);
+    }
+
+    /**
+     * Reads pages until the last one, or until {@code wantsMore} returns false.
+     *
+     * @return the last page that was read
+     */
+    private Page pages(String prefix, boolean folders, String after, Predicate<Page> wantsMore)
+            throws IOException {
+        Set<String> tokens = new HashSet<>();
+        for (String token = null; ; ) {
+            Page page =
+                    page(
+                            prefix,
+                            new Listing(client.name(prefix), folders, after, token, PAGE_NAMES));
+            if (!wantsMore.test(page) || page.isLast()) {
+                return page;
+            }
+            token = page.next();
+            if (!tokens.add(token)) {
+                throw new IOException(
+                        client.cannot("list", prefix)
+                                + ": the server repeats a continuation token");
+            }
+        }
+    }
+
+    private Page page(String prefix, Listing listing) throws IOException {
+        try {
+            return client.read("list", prefix, (bucket, _) -> bucket.list(listing));
+        } catch (NoSuchObjectException e) {
+            throw new IOException(client.cannot("list", prefix) + ": no such bucket", e.getCause());
+        }
+    }
+
+    /** Whether all names of a page are in the range, so that the next page may have more. */
+    private boolean add(Page page, String last, NavigableMap<String, ObjectInfo> found) {
+        for (ObjectInfo object : page.objects()) {
+            if (last != null && object.key().compareTo(last) > 0) {
+                return false;
+            }
+            // Some tools mark folders by empty objects.
+            if (!object.key().endsWith("/")) {
+                String key = client.key(object.key());
+                found.put(key, new ObjectInfo(key, object.size(), object.modified()));
+            }
+        }
+        return true;
+    }
+
+    /** Everything after a name, in ranges. */
+    private List<Range> ranges(String prefix, String after) {
+        List<Range> ranges = new ArrayList<>();
+        String from = after;
+        for (int i = 1; i < concurrency; i++) {
+            long bits = Long.divideUnsigned(-1L, concurrency) * i;
+            String hex = "%016x".formatted(bits);
+            String boundary = prefix + hex.substring(0, 8) + '-' + hex.substring(8, 12);
+            if (boundary.compareTo(from) > 0) {
+                ranges.add(new Range(from, boundary));
+                from = boundary;
+            }
+        }
+        ranges.add(new Range(from, null));
+        return ranges;
+    }
+}

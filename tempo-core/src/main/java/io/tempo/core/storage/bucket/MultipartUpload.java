@@ -1,0 +1,77 @@
+package io.tempo.core.storage.bucket;
+
+import io.tempo.core.storage.bucket.BucketClient.UploadGoneException;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.util.UUID;
+
+/**
+ * One object that is written in parts, each of which is retried on its own. Closing before {@link
+ * #complete} discards the parts; those of a killed process stay until the bucket expires them.
+ */
+final class MultipartUpload implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MultipartUpload.class);
+
+    private final BucketClient client;
+    private final String key;
+    private final String mark = UUID.randomUUID().toString();
+    private final Bucket.Upload upload;
+    private boolean completed;
+
+    MultipartUpload(BucketClient client, String key) throws IOException {
+        this.client = client;
+        this.key = key;
+        this.upload =
+                client.send(
+                        "write",
+                        key,
+                        Bucket.WRITE_LIMIT,
+                        (bucket, name) -> bucket.upload(name, mark));
+    }
+
+    /**
+     * Writes a part; thread-safe.
+     *
+     * @param number from 1
+     */
+    void part(int number, Payload content, boolean last) throws IOException {
+        client.write("write", key, (_, _) -> upload.part(number, content, last));
+    }
+
+    /** Makes the object visible; call when all parts are there. */
+    void complete() throws IOException {
+        try {
+            client.write("write", key, (_, _) -> upload.complete());
+        } catch (UploadGoneException e) {
+            if (client.versionIfMarked(key, mark) == null) {
+                throw new IOException(
+                        "the upload of " + key + " was aborted by another client or expired", e);
+            }
+        }
+        completed = true;
+    }
+
+    @Override
+    public void close() {
+        if (completed) {
+            return;
+        }
+        // A request is not made on a thread that is interrupted; this one has to be.
+        boolean interrupted = Thread.interrupted();
+        try {
+            client.write("abort writing", key, Bucket.READ_LIMIT, (_, _) -> upload.abort());
+        } catch (UploadGoneException e) {
+            LOG.debug("the upload of {} had already ended", key);
+        } catch (IOException e) {
+            LOG.warn("parts of an unfinished upload stay in the bucket: {}", e.getMessage());
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

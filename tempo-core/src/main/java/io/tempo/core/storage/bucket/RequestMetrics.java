@@ -1,0 +1,45 @@
+package io.tempo.core.storage.bucket;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+
+import java.time.Duration;
+
+/** Metrics of the requests to a bucket, under Tempo's names. Thread-safe. */
+public final class RequestMetrics {
+
+    private static final Duration[] BUCKETS = {
+        Duration.ofMillis(5),
+        Duration.ofMillis(20),
+        Duration.ofMillis(80),
+        Duration.ofMillis(320),
+        Duration.ofMillis(1280),
+        Duration.ofMillis(5120)
+    };
+
+    private final MeterRegistry registry;
+
+    public RequestMetrics(MeterRegistry registry) {
+        this.registry = registry;
+    }
+
+    /** Reads that were asked again because their answers took long. */
+    Counter hedged() {
+        return Counter.builder("tempodb_backend_hedged_roundtrips").register(registry);
+    }
+
+    /**
+     * Records an HTTP request whose response headers have just arrived; each retry is one.
+     *
+     * @param beganNanos {@link System#nanoTime} when it was sent
+     */
+    public void answered(String method, int status, long beganNanos) {
+        Timer.builder("tempodb_backend_request_duration_seconds")
+                .tag("operation", method)
+                .tag("status_code", Integer.toString(status))
+                .serviceLevelObjectives(BUCKETS)
+                .register(registry)
+                .record(Duration.ofNanos(System.nanoTime() - beganNanos));
+    }
+}

@@ -1,0 +1,44 @@
+package io.tempo.core.storage.bucket;
+
+import io.tempo.core.storage.bucket.RequestException.Kind;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+
+/** Reads the body of a response into an array. */
+public final class ResponseBody {
+
+    private static final int MAX_ARRAY = Integer.MAX_VALUE - 8;
+
+    private ResponseBody() {}
+
+    /**
+     * Reads a body to its end.
+     *
+     * @param announced its {@code Content-Length}; null if it has none
+     * @throws RequestException that is transient if the body is cut short
+     */
+    public static byte[] read(InputStream in, Long announced) throws RequestException {
+        if (announced != null && announced > MAX_ARRAY) {
+            throw new RequestException(
+                    Kind.OTHER,
+                    "%,d bytes are too many to read at once".formatted(announced),
+                    null);
+        }
+        try {
+            if (announced == null) {
+                return in.readAllBytes();
+            }
+            byte[] bytes = new byte[announced.intValue()];
+            int n = in.readNBytes(bytes, 0, bytes.length);
+            if (n < bytes.length) {
+                throw new EOFException("it ends after %,d bytes".formatted(n));
+            }
+            return bytes;
+        } catch (IOException e) {
+            throw new RequestException(
+                    Kind.TRANSIENT, "the response was cut short: " + e.getMessage(), e);
+        }
+    }
+}

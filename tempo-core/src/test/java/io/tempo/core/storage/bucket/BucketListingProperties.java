@@ -1,0 +1,73 @@
+package io.tempo.core.storage.bucket;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.config.BackoffConfig;
+import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.bucket.Bucket.Listing;
+import io.tempo.core.storage.bucket.Bucket.Page;
+
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.IntRange;
+
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Random;
+import java.util.TreeSet;
+import java.util.UUID;
+
+class BucketListingProperties {
+
+    /** Pages have 0 to 3 names; {@code after} is exclusive in S3 and inclusive in GCS. */
+    @Property(tries = 200)
+    void everyObjectIsListedOnceHoweverThePagesAreCut(
+            @ForAll long seed,
+            @ForAll @IntRange(max = 40) int objects,
+            @ForAll @IntRange(min = 1, max = 5) int concurrency,
+            @ForAll boolean inclusive)
+            throws IOException {
+        Random random = new Random(seed);
+        NavigableSet<String> names = new TreeSet<>(List.of("t/", "t/0/"));
+        for (int i = 0; i < objects; i++) {
+            names.add("t/" + new UUID(random.nextLong(), i) + "/meta.json");
+        }
+        Bucket bucket =
+                (Bucket)
+                        Proxy.newProxyInstance(
+                                Bucket.class.getClassLoader(),
+                                new Class<?>[] {Bucket.class},
+                                (_, _, args) -> page(names, (Listing) args[0], inclusive, random));
+        BackoffConfig backoff = BackoffConfig.endless(Duration.ZERO, Duration.ZERO);
+        BucketSettings settings =
+                new BucketSettings(
+                        "", 1, backoff, Duration.ZERO, 0, concurrency, PartSizes.of(0), 1, 0);
+
+        assertThat(new BucketListing(new BucketClient(bucket, settings), concurrency).objects("t/"))
+                .extracting(ObjectInfo::key)
+                .containsExactlyElementsOf(names.stream().filter(n -> !n.endsWith("/")).toList());
+    }
+
+    private static Page page(
+            NavigableSet<String> names, Listing listing, boolean inclusive, Random random) {
+        List<String> all =
+                List.copyOf(
+                        listing.after() == null
+                                ? names
+                                : names.tailSet(listing.after(), inclusive));
+        String token = listing.token() == null ? "0 " : listing.token();
+        int from = Integer.parseInt(token.substring(0, token.indexOf(' ')));
+        int to = Math.min(all.size(), from + random.nextInt(4));
+        boolean last = to == all.size() && random.nextBoolean();
+        return new Page(
+                all.subList(from, to).stream()
+                        .map(name -> new ObjectInfo(name, 1, Instant.EPOCH))
+                        .toList(),
+                List.of(),
+                last ? null : to + " " + random.nextLong());
+    }
+}
