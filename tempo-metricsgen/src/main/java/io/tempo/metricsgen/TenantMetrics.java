@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.noop.NoopGauge;
 import io.tempo.core.model.TenantId;
 import io.tempo.metricsgen.processor.EdgeCounts;
 import io.tempo.metricsgen.processor.ProcessorSettings;
@@ -139,7 +140,11 @@ final class TenantMetrics {
     }
 
     private void gauge(String name, Tags tags, ToDoubleFunction<TenantMetrics> value) {
-        gauges.add(Gauge.builder(name, this, value).tags(tags).register(meters));
+        Gauge gauge = Gauge.builder(name, this, value).tags(tags).register(meters);
+        // Beyond the limit on labelled tenants the registry denies gauges.
+        if (!(gauge instanceof NoopGauge)) {
+            gauges.add(gauge);
+        }
     }
 
     /** Removes the gauges, so that a later generator of the tenant can register its own. */

@@ -42,12 +42,9 @@ record SeriesPage(Shell shell, MetricsGenerator generator) implements HttpServic
         }
         String traceIdLabel =
                 shell.tenants().overrides().forTenant(tenant).metricsGenerator().traceIdLabel();
-        return HttpResponse.of(
-                () ->
-                        ScrapePage.answer(
-                                headers,
-                                traceIdLabel,
-                                sink -> generator.show(tenant, sink, headers.contains(SCRAPES))),
-                ctx.blockingTaskExecutor());
+        return ScrapePage.answer(
+                headers,
+                traceIdLabel,
+                sink -> generator.show(tenant, sink, headers.contains(SCRAPES)));
     }
 }

@@ -16,7 +16,7 @@ import java.util.List;
 public final class Processors implements AutoCloseable {
 
     private final Registry registry;
-    private final SpanFields span;
+    private final AttributeKeys keys;
 
     // Null if it is off.
     private final SpanMetrics spanMetrics;
@@ -33,8 +33,7 @@ public final class Processors implements AutoCloseable {
      */
     public Processors(Registry registry, ProcessorSettings settings) {
         this.registry = registry;
-        AttributeKeys keys = new AttributeKeys(settings.attributes());
-        span = new SpanFields(keys);
+        keys = new AttributeKeys(settings.attributes());
         spanMetrics =
                 settings.spanMetrics().map(s -> new SpanMetrics(registry, s, keys)).orElse(null);
         serviceGraphs =
@@ -54,10 +53,12 @@ public final class Processors implements AutoCloseable {
         long earliest = (now - slack.toMillis()) * 1_000_000;
         long latest = (now + slack.toMillis()) * 1_000_000;
         received += batch.spanCount();
+        // Not a field: it refers to the request, which would stay in memory for every tenant.
+        SpanFields span = new SpanFields(keys);
         span.begin(batch);
         for (int s = 0; s < batch.spanCount(); s++) {
             if (span.read(s)) {
-                resource();
+                resource(span);
             }
             receivedBytes += span.encodedLength;
             if (span.endNanos < earliest || span.endNanos > latest) {
@@ -79,7 +80,7 @@ public final class Processors implements AutoCloseable {
                 });
     }
 
-    private void resource() {
+    private void resource(SpanFields span) {
         if (spanMetrics != null) {
             spanMetrics.resource(span);
         }

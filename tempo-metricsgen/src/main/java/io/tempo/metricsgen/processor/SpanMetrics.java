@@ -93,7 +93,7 @@ final class SpanMetrics {
                         config.enableTracestateSpanMultiplier(), config.spanMultiplierKey(), keys);
         values = new LabelValues(registry);
         sanitization = settings.sanitization();
-        patterns = new SpanNamePatterns(registry.texts());
+        patterns = sanitization == Sanitization.OFF ? null : new SpanNamePatterns(registry.texts());
         group = registry.group(true);
         labels = new LabelTemplate(registry, labelNames(config));
         targetInfo =

@@ -21,7 +21,7 @@ final class TargetInfo {
     private final Registry registry;
     private final LabelValues values;
     private final SeriesGroup group;
-    private final AttributeCursor attributes = new AttributeCursor();
+
     private final int serviceName;
     private final int serviceNamespace;
     private final int serviceInstance;
@@ -107,10 +107,11 @@ final class TargetInfo {
             return;
         }
         length = 0;
+        AttributeCursor attributes = new AttributeCursor();
         attributes.begin(span);
         while (attributes.next()) {
-            if (!isExcluded()) {
-                put(name(), values.of(attributes.value()));
+            if (!isExcluded(attributes)) {
+                put(name(attributes), values.of(attributes.value()));
             }
         }
         if (length > 0) {
@@ -120,7 +121,7 @@ final class TargetInfo {
         }
     }
 
-    private boolean isExcluded() {
+    private boolean isExcluded(AttributeCursor attributes) {
         int from = attributes.keyOffset();
         int end = from + attributes.keyLength();
         for (byte[] key : excluded) {
@@ -131,7 +132,7 @@ final class TargetInfo {
         return false;
     }
 
-    private int name() {
+    private int name(AttributeCursor attributes) {
         int from = attributes.keyOffset();
         int bytes = registry.attributeLength(attributes.bytes(), from, attributes.keyLength());
         if (name.length <= bytes) {

@@ -19,14 +19,14 @@ final class LabelLimiter {
     private final int overflow;
 
     /** Distinct pairs of name and value that have series; 0 is free, since no name is text 0. */
-    private long[] table = new long[64];
+    private long[] table = new long[8];
 
     private int size;
 
     /** By the number of a label's name. */
     private final Map<Integer, OfLabel> labels = new HashMap<>();
 
-    private int[] limited = new int[32];
+    private int[] limited;
 
     /** What is known of a label. */
     static final class OfLabel {
@@ -98,7 +98,7 @@ final class LabelLimiter {
 
     /** Forgets which values have series; {@link #add} those that still do. */
     void clear() {
-        table = new long[64];
+        table = new long[8];
         size = 0;
         labels.values()
                 .forEach(

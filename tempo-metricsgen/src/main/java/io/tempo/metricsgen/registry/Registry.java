@@ -36,7 +36,7 @@ public final class Registry implements AutoCloseable {
     /**
      * Heap bytes of a tenant's registry and processors, without texts, series and waiting spans.
      */
-    public static final int TENANT_BYTES = 8 << 10;
+    public static final int TENANT_BYTES = 10 << 10;
 
     /**
      * The only tenant may take seven eighths of the budget for series; the rest is for waiting

@@ -3,6 +3,9 @@ package io.tempo.core.traceql.metrics;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.model.TraceState;
+
+import java.nio.charset.StandardCharsets;
 
 /**
  * For how many spans each span of a table stands, where some were left out when they were recorded:
@@ -11,9 +14,6 @@ import io.tempo.core.columns.TraceTable.StringField;
  * one thread.
  */
 final class AdjustedCounts {
-
-    private static final int DIGITS = 14;
-    private static final double MAX = 0x1p56;
 
     private final StringColumn states;
 
@@ -41,48 +41,19 @@ final class AdjustedCounts {
      * number, rounded by the trace's own randomness, where it has a random value.
      */
     static double adjustedCount(String traceState) {
-        String threshold = "";
-        String random = "";
-        for (String member : traceState.split(",")) {
-            String entry = member.strip();
-            if (entry.startsWith("ot=")) {
-                for (String value : entry.substring(3).split(";")) {
-                    if (value.startsWith("th:")) {
-                        threshold = value.substring(3);
-                    } else if (value.startsWith("rv:")) {
-                        random = value.substring(3);
-                    }
-                }
-            }
-        }
-        long rejected = hex(threshold);
+        byte[] utf8 = traceState.getBytes(StandardCharsets.UTF_8);
+        long rejected = TraceState.threshold(utf8, 0, utf8.length);
         if (rejected < 0) {
             return 1;
         }
-        double count = MAX / (MAX - rejected);
-        long drawn = random.length() == DIGITS ? hex(random) : -1;
+        double count = TraceState.adjustedCount(rejected);
+        long drawn = TraceState.randomValue(utf8, 0, utf8.length);
         if (drawn < rejected) {
             return count;
         }
         // What was kept has a random value from the threshold to 2^56, evenly.
-        double position = (drawn - rejected) / (MAX - rejected);
+        double position = (drawn - rejected) / (TraceState.RANGE - rejected);
         double whole = Math.floor(count);
         return position < count - whole ? whole + 1 : whole;
-    }
-
-    /** Up to 14 hexadecimal digits, completed with zeros behind; -1 if they are none. */
-    private static long hex(String digits) {
-        if (digits.isEmpty() || digits.length() > DIGITS) {
-            return -1;
-        }
-        long value = 0;
-        for (int i = 0; i < DIGITS; i++) {
-            int digit = i < digits.length() ? Character.digit(digits.charAt(i), 16) : 0;
-            if (digit < 0) {
-                return -1;
-            }
-            value = value << 4 | digit;
-        }
-        return value;
     }
 }
