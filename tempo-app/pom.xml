@@ -8,10 +8,6 @@
   </parent>
   <artifactId>tempo-app</artifactId>
 
-  <properties>
-    <tempo.test.runner>integration-tests</tempo.test.runner>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
@@ -45,9 +41,30 @@
             <goals><goal>compile</goal></goals>
             <configuration>
               <release>17</release>
-              <!-- It runs without a start-up cache: joining strings must not generate classes. -->
+              <!-- The launcher runs without a start-up cache, so string concatenation should not generate classes. -->
               <compilerArgs combine.children="append"><arg>-XDstringConcat=inline</arg></compilerArgs>
               <includes><include>io/tempo/launcher/**</include></includes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>third-party</id>
+            <phase>prepare-package</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>${project.basedir}/build/ThirdParty.java</argument>
+                <argument>${settings.localRepository}</argument>
+                <classpath/>
+                <argument>${project.build.outputDirectory}/META-INF</argument>
+              </arguments>
             </configuration>
           </execution>
         </executions>
@@ -73,19 +90,8 @@
                   </manifestEntries>
                 </transformer>
               </transformers>
-              <!-- Libraries of libraries of which nothing is used. JarTest in integration-tests finds what is left out and needed. -->
-              <artifactSet>
-                <excludes>
-                  <exclude>com.google.android:annotations</exclude>
-                  <exclude>io.grpc:grpc-core</exclude>
-                  <exclude>io.grpc:grpc-util</exclude>
-                  <exclude>io.perfmark:perfmark-api</exclude>
-                  <exclude>javax.annotation:javax.annotation-api</exclude>
-                  <exclude>org.apache.parquet:parquet-common</exclude>
-                </excludes>
-              </artifactSet>
               <filters>
-                <!-- Code for machines that no Java 25 runs on, a native library whose Java variants are used, and pages that are never served. -->
+                <!-- Native code for machines that Java 25 does not run on, and a native library whose Java variants are used. -->
                 <filter>
                   <artifact>com.github.luben:zstd-jni</artifact>
                   <excludes>
@@ -109,100 +115,6 @@
                   <artifact>io.airlift:aircompressor-v3</artifact>
                   <excludes>
                     <exclude>aircompressor/**</exclude>
-                    <exclude>io/airlift/compress/v3/bzip2/**</exclude>
-                    <exclude>io/airlift/compress/v3/deflate/**</exclude>
-                    <exclude>io/airlift/compress/v3/lzo/**</exclude>
-                    <exclude>io/airlift/compress/v3/zstd/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>com.linecorp.armeria:armeria</artifact>
-                  <excludes>
-                    <exclude>com/linecorp/armeria/server/docs/*.gz</exclude>
-                    <exclude>com/linecorp/armeria/server/docs/*.ttf</exclude>
-                    <exclude>com/linecorp/armeria/server/docs/assets/**</exclude>
-                    <exclude>com/linecorp/armeria/internal/shaded/bouncycastle/pqc/**/*.properties</exclude>
-                    <exclude>com/linecorp/armeria/internal/shaded/fastutil/booleans/**</exclude>
-                    <exclude>com/linecorp/armeria/internal/shaded/guava/cache/**</exclude>
-                    <exclude>com/linecorp/armeria/internal/shaded/guava/reflect/**</exclude>
-                    <exclude>com/linecorp/armeria/internal/shaded/jctools/queues/atomic/**</exclude>
-                    <exclude>com/linecorp/armeria/internal/shaded/jctools/queues/unpadded/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>com.google.api.grpc:proto-google-common-protos</artifact>
-                  <includes>
-                    <include>com/google/api/Annotations*</include>
-                    <include>com/google/api/CustomHttp*</include>
-                    <include>com/google/api/FieldBehavior*</include>
-                    <include>com/google/api/Http*</include>
-                    <include>com/google/rpc/*</include>
-                  </includes>
-                </filter>
-                <filter>
-                  <artifact>io.micrometer:micrometer-core</artifact>
-                  <excludes>
-                    <exclude>io/micrometer/core/instrument/binder/grpc/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/httpcomponents/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/jersey/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/jetty/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/okhttp3/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>io.netty:netty-codec-http</artifact>
-                  <excludes>
-                    <exclude>io/netty/handler/codec/http/multipart/**</exclude>
-                    <exclude>io/netty/handler/codec/rtsp/**</exclude>
-                    <exclude>io/netty/handler/codec/spdy/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>com.google.guava:guava</artifact>
-                  <excludes>
-                    <exclude>com/google/common/cache/**</exclude>
-                    <exclude>com/google/common/eventbus/**</exclude>
-                    <exclude>com/google/common/graph/**</exclude>
-                    <exclude>com/google/common/net/**</exclude>
-                    <exclude>com/google/common/reflect/**</exclude>
-                    <exclude>com/google/thirdparty/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>io.grpc:grpc-services</artifact>
-                  <excludes>
-                    <exclude>io/grpc/binarylog/**</exclude>
-                    <exclude>io/grpc/channelz/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>io.opentelemetry.proto:opentelemetry-proto</artifact>
-                  <excludes>
-                    <exclude>io/opentelemetry/proto/**/logs/**</exclude>
-                    <exclude>io/opentelemetry/proto/**/metrics/**</exclude>
-                    <exclude>io/opentelemetry/proto/**/profiles/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>org.apache.kafka:kafka-clients</artifact>
-                  <excludes>
-                    <exclude>org/apache/kafka/shaded/io/opentelemetry/proto/collector/**</exclude>
-                    <exclude>org/apache/kafka/shaded/io/opentelemetry/proto/logs/**</exclude>
-                    <exclude>org/apache/kafka/shaded/io/opentelemetry/proto/profiles/**</exclude>
-                    <exclude>org/apache/kafka/shaded/io/opentelemetry/proto/trace/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>org.apache.httpcomponents.*:*</artifact>
-                  <!-- Asynchronous clients, and servers. -->
-                  <excludes>
-                    <exclude>org/apache/hc/client5/http/async/**</exclude>
-                    <exclude>org/apache/hc/client5/http/impl/async/**</exclude>
-                    <exclude>org/apache/hc/client5/http/impl/nio/**</exclude>
-                    <exclude>org/apache/hc/core5/http/impl/nio/**</exclude>
-                    <exclude>org/apache/hc/core5/http/nio/entity/**</exclude>
-                    <exclude>org/apache/hc/core5/http/nio/support/**</exclude>
-                    <exclude>org/apache/hc/core5/http2/impl/**</exclude>
                   </excludes>
                 </filter>
                 <filter>
@@ -214,9 +126,8 @@
                     <exclude>module-info.class</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>
                     <exclude>META-INF/MANIFEST.MF</exclude>
-                    <exclude>META-INF/maven/**</exclude>
-                    <exclude>META-INF/native-image/**</exclude>
-                    <!-- Armeria would read them at each start, only to compare them. -->
+                    <!-- These names occur in many libraries. META-INF/third-party has a copy of each. -->
+                    <exclude>%regex[(?i)(META-INF/)?(LICENSE|NOTICE|DEPENDENCIES)(\.txt|\.md)?]</exclude>
                     <exclude>META-INF/io.netty.versions.properties</exclude>
                   </excludes>
                 </filter>
