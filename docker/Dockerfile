@@ -5,24 +5,15 @@
 FROM maven:3-eclipse-temurin-25 AS build
 WORKDIR /src
 COPY . .
-RUN --mount=type=cache,target=/root/.m2 mvn -B -q -DskipTests -P-train -pl tempo-app,test-servers/kafka,test-servers/s3proxy -am package
+RUN --mount=type=cache,target=/root/.m2 mvn -B -q -DskipTests -P-train -pl tempo-app -am package
 
-FROM eclipse-temurin:25.0.5.1_2-jre-noble AS runtime
+FROM eclipse-temurin:25.0.5.1_2-jre-noble
 RUN groupadd --gid 10001 tempo \
     && useradd --uid 10001 --gid 10001 --no-create-home --home-dir /var/tempo --shell /usr/sbin/nologin tempo \
     && install -d -m 777 /var/tempo
 COPY --from=build /src/tempo-app/target/tempo.jar /usr/share/tempo/tempo.jar
-
-# Made with the very JVM that uses them; one that does not fit is ignored.
-FROM runtime AS cache
-COPY docker/aot-cache.sh docker/kafka.sh /tmp/
-RUN /tmp/aot-cache.sh /usr/share/tempo/tempo.jar /usr/share/tempo/tempo.aot
-COPY --from=build /src/test-servers/kafka/target/lib /tmp/servers/kafka
-COPY --from=build /src/test-servers/s3proxy/target/lib /tmp/servers/s3proxy
-RUN /tmp/aot-cache.sh /usr/share/tempo/tempo.jar /usr/share/tempo/component.aot /tmp/servers
-
-FROM runtime
-COPY --from=cache /usr/share/tempo/*.aot /usr/share/tempo/
+# The start-up cache is made by the JVM that uses it. All targets share it.
+RUN java -jar /usr/share/tempo/tempo.jar train
 # In a checkout it may be for its owner only.
 COPY --chmod=755 docker/entrypoint.sh /usr/local/bin/tempo
 # By number, so that Kubernetes sees that it is not root.

@@ -14,6 +14,9 @@ final class Server {
 
     private static final Logger log = LoggerFactory.getLogger(Server.class);
 
+    /** The exit code of {@code -XX:+ExitOnOutOfMemoryError}. */
+    private static final int OUT_OF_MEMORY = 3;
+
     private Server() {}
 
     /**
@@ -21,7 +24,7 @@ final class Server {
      * ends, be it for that or because of a signal.
      */
     static int run(LoadedConfig loaded) {
-        SoftHeapLimit.install();
+        Thread.setDefaultUncaughtExceptionHandler(Server::uncaught);
         TempoProcess process;
         try {
             process = TempoProcess.listen(loaded);
@@ -41,6 +44,22 @@ final class Server {
         }
         process.failure().join();
         return 1;
+    }
+
+    /**
+     * The policy for running out of memory: a request, query or merge catches the error and is
+     * retried. Anywhere else the error has ended a thread that the server needs, so the process
+     * exits, to be restarted from its write-ahead log or from Kafka.
+     */
+    private static void uncaught(Thread thread, Throwable failure) {
+        try {
+            log.error("thread {} failed", thread.getName(), failure);
+        } finally {
+            if (failure instanceof OutOfMemoryError) {
+                // Not exit(): an orderly stop needs memory, and may wait for this thread.
+                Runtime.getRuntime().halt(OUT_OF_MEMORY);
+            }
+        }
     }
 
     private static void stop(TempoProcess process) {

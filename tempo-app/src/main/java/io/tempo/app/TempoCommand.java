@@ -107,7 +107,6 @@ final class TempoCommand implements Callable<Integer> {
     private static int run(LoadedConfig loaded) {
         Logging.configure(loaded.config().server());
         warn(loaded.warnings());
-        StartupCache.unused().ifPresent(reason -> System.err.println("warning: " + reason));
         return Server.run(loaded);
     }
 }

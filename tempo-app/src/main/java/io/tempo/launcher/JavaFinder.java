@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.TreeMap;
 
 /** Looks for a Java of at least some version where the usual installers put it. */
 final class JavaFinder {
 
+    /** Folders of Java homes. {@code $NAME} at the beginning is an environment variable. */
     private static final List<String> PARENTS =
             List.of(
                     "/usr/lib/jvm",
@@ -23,56 +25,71 @@ final class JavaFinder {
                     "/opt/java",
                     "/usr/local/lib/jvm",
                     "/Library/Java/JavaVirtualMachines",
-                    "~/.sdkman/candidates/java",
-                    "~/.jdks");
+                    "$HOME/Library/Java/JavaVirtualMachines",
+                    "$HOME/.sdkman/candidates/java",
+                    "$HOME/.jdks",
+                    "$USERPROFILE/.jdks",
+                    "$ProgramFiles/Java",
+                    "$ProgramFiles/Eclipse Adoptium",
+                    "$ProgramFiles/Microsoft",
+                    "$ProgramFiles/Amazon Corretto",
+                    "$ProgramFiles/Zulu",
+                    "$ProgramFiles/BellSoft");
 
     private JavaFinder() {}
 
-    /**
-     * The {@code java} program of the oldest sufficient version, or of the one that the environment
-     * names.
-     */
+    /** The home that the environment names, or else that of the oldest sufficient version. */
     static Optional<Path> find(int required, Map<String, String> environment) {
+        // Windows has "Path" for "PATH".
+        Map<String, String> variables = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        variables.putAll(environment);
         for (String variable : List.of("TEMPO_JAVA_HOME", "JAVA_HOME")) {
-            String home = environment.get(variable);
+            String home = variables.get(variable);
             if (home != null && version(Path.of(home)) >= required) {
-                return Optional.of(program(Path.of(home)));
+                return Optional.of(Path.of(home));
             }
         }
         Path best = null;
-        for (Path home : homes(environment)) {
+        for (Path home : homes(variables)) {
             int version = version(home);
             if (version >= required && (best == null || version < version(best))) {
                 best = home;
             }
         }
-        return Optional.ofNullable(best).map(JavaFinder::program);
+        return Optional.ofNullable(best);
+    }
+
+    /** The {@code java} program of a home. */
+    static Path program(Path home) {
+        return programIn(home.resolve("bin"));
+    }
+
+    private static Path programIn(Path folder) {
+        Path windows = folder.resolve("java.exe");
+        return Files.exists(windows) ? windows : folder.resolve("java");
     }
 
     private static List<Path> homes(Map<String, String> environment) {
         List<Path> homes = new ArrayList<>();
-        String own = environment.getOrDefault("HOME", "/");
         for (String parent : PARENTS) {
-            Path directory;
-            try {
-                directory = Path.of(parent.startsWith("~") ? own + parent.substring(1) : parent);
-            } catch (InvalidPathException unreadable) {
-                continue; // other letters than the locale has
+            int slash = parent.indexOf('/');
+            String root = slash == 0 ? "" : environment.get(parent.substring(1, slash));
+            if (root == null) {
+                continue;
             }
-            if (Files.isDirectory(directory)) {
-                try (DirectoryStream<Path> children = Files.newDirectoryStream(directory)) {
-                    for (Path child : children) {
-                        homes.add(child);
-                        homes.add(child.resolve("Contents/Home"));
-                    }
-                } catch (IOException unreadable) {
-                    // A folder that cannot be listed holds no Java for this user.
+            try (DirectoryStream<Path> children =
+                    Files.newDirectoryStream(Path.of(root + parent.substring(slash)))) {
+                for (Path child : children) {
+                    homes.add(child);
+                    homes.add(child.resolve("Contents/Home"));
                 }
+            } catch (IOException | InvalidPathException unusable) {
+                // A folder that cannot be listed holds no Java for this user.
             }
         }
         for (String entry : environment.getOrDefault("PATH", "").split(File.pathSeparator)) {
             try {
-                Path java = Path.of(entry, "java");
+                Path java = programIn(Path.of(entry));
                 if (Files.isExecutable(java)) {
                     homes.add(java.toRealPath().getParent().getParent());
                 }
@@ -81,10 +98,6 @@ final class JavaFinder {
             }
         }
         return homes;
-    }
-
-    private static Path program(Path home) {
-        return home.resolve("bin").resolve("java");
     }
 
     /**

@@ -1,38 +1,47 @@
 package io.tempo.launcher;
 
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
- * The options that the application's JVM gets: those given by the user, and ours where the user
- * gave none.
+ * The one list of JVM options, for {@code java -jar} and for the container image. An option of the
+ * user replaces only the default of its own kind: {@code -Xmx2g} keeps the collector, the compiler
+ * settings and the start-up cache.
+ *
+ * @param given the user's options on the command line
+ * @param inherited the user's options in environment variables, which every JVM reads by itself
  */
-final class JvmOptions {
+record JvmOptions(List<String> given, List<String> inherited) {
 
-    /** The command that asks a server and ends. */
-    static final String QUERY = "query";
-
-    /** Where JVMs look for options themselves. */
     private static final List<String> VARIABLES =
             List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
 
     private static final String HEAP = "-Xm[sx].*|-XX:(Max|Initial)(HeapSize|RAM).*";
     private static final String COLLECTOR = "-XX:\\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC";
-    private static final String ARCHIVE = "-XX:(SharedArchiveFile|AOT).*|-Xshare:.*";
-
-    private static final String JVM_PROPERTY =
-            "-D(com\\.sun\\.management|java\\.system\\.class\\.loader|jdk\\.module).*";
-
     private static final String GENERATIONS = "-Xmn.*|-XX:.*(New|Survivor|Tenur|AdaptiveSize).*";
     private static final String COMPILER =
             "-XX:([-+]Tiered|Tier|CompileThreshold|InlineSmallCode|FreqInlineSize).*";
+    private static final String CACHE = "-XX:(SharedArchiveFile|ArchiveClasses|AOT).*|-Xshare:.*";
+
+    /** Options that have already opened a port, or taken a file or memory, when {@code main} runs. */
+    private static final String BOUND =
+            "-(javaagent|agentlib|agentpath|Xrun|Dcom\\.sun\\.management).*|-XX:(StartFlightRecording|\\+AlwaysPreTouch|AOTMode=record|AOTCacheOutput|ArchiveClassesAtExit).*";
+
+    /** Flags with which the application answers and exits. */
+    private static final String BRIEF_FLAG = "--?(h|help|version|health|config\\.verify)(=true)?";
+
+    /** Without these the application prints warnings. */
+    static final List<String> REQUIRED =
+            List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow");
 
     /**
-     * The optimizing compiler waits for three times as many calls as by default. That spares it
-     * most of a server's start, and what it compiles later is faster by a tenth, since it has seen
-     * more of it. It also inlines fewer large methods, which spares it two fifths of its work.
+     * The optimizing compiler waits for three times as many calls as by default, and inlines fewer
+     * large methods. That spares it most of the start-up code and two fifths of its work, and the
+     * longer profiles make the compiled code a tenth faster.
      */
     private static final List<String> LATE_COMPILER =
             List.of(
@@ -43,133 +52,130 @@ final class JvmOptions {
                     "-XX:InlineSmallCode=1000",
                     "-XX:FreqInlineSize=100");
 
-    /** Enough for 100,000 spans a second. */
+    /** Enough for 100,000 spans a second; keeps the process below 1 GB of resident memory. */
     private static final long HEAP_MEGABYTES = 640;
 
-    /** Counts twice in the peak of memory: all of it may move to the old generation at once. */
     private static final long YOUNG_MEGABYTES = 80;
 
-    private JvmOptions() {}
-
-    /**
-     * Whether somebody has set this JVM up: with options, or in a variable. Also where the system
-     * does not say how it was started.
-     */
-    static boolean areChosen(Map<String, String> environment) {
-        return ProcessHandle.current().info().arguments().isEmpty()
-                || !withoutProperties(chosen(given(), environment)).isEmpty();
+    /** The options that the user gave to this JVM. */
+    static JvmOptions ofThisJvm() {
+        List<String> inherited = inherited(System.getenv());
+        List<String> given =
+                new ArrayList<>(ManagementFactory.getRuntimeMXBean().getInputArguments());
+        // Variables may hold passwords, which must not appear in the child's command line.
+        inherited.forEach(given::remove);
+        return new JvmOptions(given, inherited);
     }
 
-    /**
-     * The options that say how a JVM runs. System properties, such as a trust store or a proxy, do
-     * not, except those with which the JVM itself listens on a port or loads other classes.
-     */
-    static List<String> withoutProperties(List<String> options) {
-        List<String> others = new ArrayList<>();
-        for (String option : options) {
-            if (!option.startsWith("-D") || option.matches(JVM_PROPERTY)) {
-                others.add(option);
-            }
-        }
-        return others;
-    }
-
-    /** The options before {@code -jar} on this process's command line. */
-    static List<String> given() {
-        List<String> given = new ArrayList<>();
-        for (String argument : ProcessHandle.current().info().arguments().orElse(new String[0])) {
-            if (argument.equals("-jar")
-                    || argument.equals("-cp")
-                    || argument.equals("-classpath")) {
-                break;
-            }
-            given.add(argument);
-        }
-        return given;
-    }
-
-    /**
-     * The heap of a server that nobody has chosen one for.
-     *
-     * @param quarter what a JVM takes by itself: a quarter of the machine or container
-     */
-    static long heapMegabytes(long quarter) {
-        return Math.min(HEAP_MEGABYTES, 2 * (quarter >> 20));
-    }
-
-    /** The given options, and those without which the application warns or fails. */
-    static List<String> needed(List<String> given) {
+    /** The options in the variables that a JVM reads. */
+    static List<String> inherited(Map<String, String> environment) {
         List<String> options = new ArrayList<>();
-        options.add("--enable-native-access=ALL-UNNAMED");
-        options.add("--sun-misc-unsafe-memory-access=allow");
+        for (String variable : VARIABLES) {
+            options.addAll(words(environment.getOrDefault(variable, "")));
+        }
+        return options;
+    }
+
+    /** Splits at white space outside quotes, and removes the quotes, as the JVM does. */
+    static List<String> words(String text) {
+        List<String> words = new ArrayList<>();
+        Matcher word = Pattern.compile("(?:\"[^\"]*+\"|'[^']*+'|\\S)++").matcher(text);
+        while (word.find()) {
+            words.add(word.group().replaceAll("\"([^\"]*)\"|'([^']*)'", "$1$2"));
+        }
+        return words;
+    }
+
+    /** Whether a second JVM with the same options would conflict with the first. */
+    boolean areBoundToThisJvm() {
+        return has(BOUND);
+    }
+
+    /** Whether the user has chosen a start-up cache, or switched caches off. */
+    boolean nameACache() {
+        return has(CACHE);
+    }
+
+    /** Whether these arguments of the application start a server. */
+    static boolean isServer(List<String> arguments) {
+        return (arguments.isEmpty() || arguments.get(0).startsWith("-")) && !isBrief(arguments);
+    }
+
+    /** Whether the process waits for others or ends soon, so that compiling well does not pay. */
+    private static boolean isBrief(List<String> arguments) {
+        for (String argument : arguments) {
+            if (argument.matches(BRIEF_FLAG)) {
+                return true;
+            }
+        }
+        return !arguments.isEmpty() && arguments.get(0).matches("query|redact|help");
+    }
+
+    /** The defaults, then the given options, for these arguments of the application. */
+    List<String> withDefaults(List<String> arguments) {
+        List<String> options = new ArrayList<>();
+        boolean brief = isBrief(arguments);
+        if (!has(HEAP)) {
+            // A JVM without options takes a quarter of the memory, so this is at most half.
+            long heap = Math.min(HEAP_MEGABYTES, 2 * (Runtime.getRuntime().maxMemory() >> 20));
+            options.add("-Xmx" + heap + "m");
+            if (!brief && !has(COLLECTOR) && !has(GENERATIONS)) {
+                options.addAll(generations(heap));
+            }
+        }
+        if (!has(COLLECTOR)) {
+            options.add(brief ? "-XX:+UseSerialGC" : "-XX:+UseParallelGC");
+        }
+        if (!has(COMPILER)) {
+            options.addAll(brief ? List.of("-XX:TieredStopAtLevel=1") : LATE_COMPILER);
+        }
+        options.addAll(REQUIRED);
         options.addAll(given);
         return options;
     }
 
     /**
-     * The given options; and a heap, a collector and a compiler that suit what is run, one process
-     * on a small machine or a question of a second. What is given counts, also in the variables
-     * that the JVM reads itself: an option of its command line would win over them, and a second
-     * collector ends it.
+     * Like {@link #withDefaults}, with a heap that suits a container.
+     *
+     * @param limited whether the container has a memory limit
      */
-    static List<String> of(
-            List<String> given, List<String> arguments, Map<String, String> environment) {
-        boolean question = !arguments.isEmpty() && arguments.get(0).equals(QUERY);
-        List<String> chosen = chosen(given, environment);
+    List<String> forImage(List<String> arguments, boolean limited) {
         List<String> options = new ArrayList<>();
-        long heap = heapMegabytes(Runtime.getRuntime().maxMemory());
-        if (!has(chosen, HEAP)) {
-            options.add("-Xmx" + heap + "m");
+        if (!isServer(arguments)) {
+            // Commands run beside a server, in the memory that it leaves. Its options are not theirs.
+            boolean readsBlocks = arguments.get(0).matches("blocks|export|import");
+            options.addAll(
+                    List.of("-Xms8m", readsBlocks ? "-XX:MaxRAMPercentage=25" : "-Xmx256m"));
+        } else {
+            if (limited && !has("-Xmx.*|-XX:Max(HeapSize|RAM).*")) {
+                options.add("-XX:MaxRAMPercentage=60");
+            }
+            options.addAll(given);
         }
-        if (!has(chosen, COLLECTOR)) {
-            options.add(question ? "-XX:+UseSerialGC" : "-XX:+UseParallelGC");
-        }
-        if (!question && !has(chosen, String.join("|", HEAP, COLLECTOR, GENERATIONS))) {
-            options.addAll(generations(heap));
-        }
-        if (!has(chosen, COMPILER)) {
-            options.addAll(question ? List.of("-XX:TieredStopAtLevel=1") : LATE_COMPILER);
-        }
-        options.addAll(needed(given));
-        return options;
+        return new JvmOptions(options, inherited).withDefaults(arguments);
     }
 
     /**
-     * What survives a young collection is mostly columns, which survive the next one as well. Left
-     * to itself, the collector would give two thirds of the young generation to copies of them.
+     * A small young generation leaves most of the default heap to live data. Objects that survive
+     * one young collection are mostly columns, which would survive the next one too.
      */
     private static List<String> generations(long heapMegabytes) {
         return List.of(
                 "-Xmn" + Math.min(YOUNG_MEGABYTES, heapMegabytes / 5) + "m",
                 "-XX:-UseAdaptiveSizePolicy",
                 "-XX:SurvivorRatio=6",
-                "-XX:MaxTenuringThreshold=1",
-                "-Dtempo.heap.soft=true"); // for io.tempo.app.SoftHeapLimit
+                "-XX:MaxTenuringThreshold=1");
     }
 
-    private static boolean has(List<String> options, String pattern) {
-        for (String option : options) {
-            if (option.matches(pattern)) {
-                return true;
+    private boolean has(String kind) {
+        Pattern pattern = Pattern.compile(kind);
+        for (List<String> options : List.of(given, inherited)) {
+            for (String option : options) {
+                if (pattern.matcher(option).matches()) {
+                    return true;
+                }
             }
         }
         return false;
-    }
-
-    /** All that somebody has chosen: the given options, and those in variables. */
-    static List<String> chosen(List<String> given, Map<String, String> environment) {
-        List<String> chosen = new ArrayList<>(given);
-        for (String variable : VARIABLES) {
-            String words = environment.getOrDefault(variable, "").replaceAll("[\"']", "").trim();
-            if (!words.isEmpty()) {
-                chosen.addAll(Arrays.asList(words.split("\\s+")));
-            }
-        }
-        return chosen;
-    }
-
-    /** Whether what the JVM keeps from one start to the next is among the chosen options. */
-    static boolean hasCache(List<String> chosen) {
-        return has(chosen, ARCHIVE);
     }
 }

@@ -1,19 +1,21 @@
 package io.tempo.launcher;
 
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
+import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Starts the application. In this process if somebody has chosen its options (more than system
- * properties), its Java is new enough, and its locale knows the letters that are needed. Otherwise
- * as a child of the same jar: with options that suit it, on a newer Java of the machine, in a
- * locale that knows all letters, with the same standard streams. Signals that end this process end
- * the child, the child's exit code becomes this process's, and a child whose parent was killed ends
- * by itself (it is told the parent's process id in {@code tempo.launcher.pid}).
+ * The entry of {@code java -jar}. A jar cannot set JVM options, so this starts a second JVM with
+ * {@link JvmOptions} and the {@link StartupCache}, on a newer Java if this one is too old.
+ *
+ * <p>The child shares the standard streams. A signal that stops the launcher stops the child first,
+ * and the child's exit code becomes the launcher's. If the launcher is killed, the child notices
+ * through {@code tempo.launcher.pid} and exits.
  */
 public final class Launcher {
 
@@ -22,86 +24,89 @@ public final class Launcher {
 
     private Launcher() {}
 
+    /** Exits with the application's exit code. */
     public static void main(String[] args) throws Exception {
-        if (Boolean.getBoolean(AsciiLocale.ENCODED)) {
-            run(AsciiLocale.decode(args));
-            return;
+        List<String> arguments = List.of(args);
+        if (inAsciiLocale() && String.join("", args).contains("\uFFFD")) {
+            exit(2, "an argument has characters that this locale cannot read: set LC_ALL=C.UTF-8");
         }
-        boolean sufficient = Runtime.version().feature() >= REQUIRED_JAVA;
-        boolean ascii = AsciiLocale.isHere();
-        boolean chosen = JvmOptions.areChosen(System.getenv());
+        JvmOptions options = JvmOptions.ofThisJvm();
         boolean trains = args.length > 0 && args[0].equals(Training.COMMAND);
-        if (sufficient
-                && chosen
-                && !trains
-                && !(ascii
-                        && AsciiLocale.matters(
-                                args, System.getProperty("user.dir"), System.getenv()))) {
-            run(args);
+        boolean sufficient = Runtime.version().feature() >= REQUIRED_JAVA;
+        if (sufficient && !trains && options.areBoundToThisJvm()) {
+            runHere(args);
             return;
         }
-        Optional<Path> java =
-                sufficient
-                        ? Optional.of(Path.of(System.getProperty("java.home"), "bin", "java"))
-                        : JavaFinder.find(REQUIRED_JAVA, System.getenv());
-        if (java.isEmpty()) {
-            System.err.println(
-                    "tempo needs Java "
-                            + REQUIRED_JAVA
-                            + " or newer and found only Java "
-                            + Runtime.version().feature()
-                            + ": install one (for example Temurin "
-                            + REQUIRED_JAVA
-                            + "), or set TEMPO_JAVA_HOME to it");
-            System.exit(1);
-        }
-        Path jar =
-                Path.of(Launcher.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+        Path javaHome = sufficient ? Path.of(System.getProperty("java.home")) : findJava();
+        Path jar = jar();
+        StartupCache cache = new StartupCache(jar, javaHome);
         if (trains) {
-            List<String> rest = List.of(args).subList(1, args.length);
-            System.exit(Training.run(jar, java.get(), rest, System.getenv()));
+            System.exit(Training.run(cache, options, arguments.subList(1, args.length)));
         }
-        List<String> given = JvmOptions.given();
-        List<String> options =
-                sufficient && chosen
-                        ? JvmOptions.needed(given)
-                        : JvmOptions.of(given, List.of(args), System.getenv());
-        StartCache cache =
-                sufficient && chosen
-                        ? StartCache.NONE
-                        : StartCache.of(
-                                jar,
-                                java.get(),
-                                JvmOptions.chosen(given, System.getenv()),
-                                options,
-                                List.of(args),
-                                System.getenv());
-        String classPath = sufficient ? System.getProperty("java.class.path") : jar.toString();
-        List<String> command = java(java.get(), cache.options());
-        command.addAll(options);
-        command.add("-D" + AsciiLocale.ENCODED + "=" + ascii);
-        command.add("-cp");
-        command.add(classPath);
-        command.add(ascii ? Launcher.class.getName() : MAIN);
-        command.addAll(ascii ? AsciiLocale.encode(AsciiLocale.asWritten(args)) : List.of(args));
-        Child child =
-                Child.start(
-                        command,
-                        ascii ? AsciiLocale.UTF_8 : Map.of(),
-                        code -> cache.finish(code, options, classPath));
-        System.exit(child.await());
+        List<String> added = new ArrayList<>(options.withDefaults(arguments));
+        if (!options.nameACache()) {
+            added.addAll(cache.options());
+        }
+        String classPath = System.getProperty("java.class.path");
+        System.exit(await(child(javaHome, added, classPath, arguments).inheritIO()));
     }
 
-    /** The beginning of the command line of a JVM that ends when this process is gone. */
-    static List<String> java(Path java, List<String> options) {
+    /** The jar that this class was loaded from. */
+    static Path jar() throws URISyntaxException {
+        return Path.of(Launcher.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    }
+
+    /** The application in a JVM that exits when this process is gone. */
+    static ProcessBuilder child(
+            Path javaHome, List<String> options, String classPath, List<String> arguments) {
         List<String> command = new ArrayList<>();
-        command.add(java.toString());
-        command.addAll(options);
+        command.add(JavaFinder.program(javaHome).toString());
+        // First, so that a program that starts the launcher can name itself instead.
         command.add("-Dtempo.launcher.pid=" + ProcessHandle.current().pid());
-        return command;
+        command.addAll(options);
+        command.addAll(List.of("-cp", classPath, MAIN));
+        command.addAll(arguments);
+        ProcessBuilder child = new ProcessBuilder(command);
+        if (inAsciiLocale()) {
+            child.environment().put("LC_ALL", "C.UTF-8");
+        }
+        return child;
     }
 
-    private static void run(String[] args) throws Exception {
+    /** In such a locale, the default of systemd services, a JVM opens only files with ASCII names. */
+    private static boolean inAsciiLocale() {
+        String encoding = System.getProperty("sun.jnu.encoding", "");
+        return encoding.equals("ANSI_X3.4-1968") || encoding.equals("US-ASCII");
+    }
+
+    private static Path findJava() {
+        Optional<Path> home = JavaFinder.find(REQUIRED_JAVA, System.getenv());
+        if (home.isEmpty()) {
+            exit(
+                    1,
+                    "tempo needs Java %d or newer and found only Java %d: install one (for example Temurin %1$d), or set TEMPO_JAVA_HOME to it"
+                            .formatted(REQUIRED_JAVA, Runtime.version().feature()));
+        }
+        return home.orElseThrow();
+    }
+
+    private static int await(ProcessBuilder builder) throws IOException, InterruptedException {
+        Process child = builder.start();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(child), "stop-child"));
+        return child.waitFor();
+    }
+
+    private static void stop(Process child) {
+        // On Windows destroy() kills. Ctrl+C reaches the child by itself, so it gets time first.
+        if (!child.supportsNormalTermination()) {
+            child.onExit().completeOnTimeout(child, 1, TimeUnit.MINUTES).join();
+        }
+        child.destroy();
+        // After a signal the JVM's own exit code would be 128 + its number.
+        Runtime.getRuntime().halt(child.onExit().join().exitValue());
+    }
+
+    private static void runHere(String[] args) throws Exception {
         try {
             Class.forName(MAIN).getMethod("main", String[].class).invoke(null, (Object) args);
         } catch (InvocationTargetException e) {
@@ -110,5 +115,10 @@ public final class Launcher {
             }
             throw e;
         }
+    }
+
+    private static void exit(int code, String message) {
+        System.err.println(message);
+        System.exit(code);
     }
 }

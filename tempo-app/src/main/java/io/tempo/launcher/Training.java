@@ -9,14 +9,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
  * {@code tempo train}: runs a server under load, on free ports of localhost and with its data in a
- * temporary folder, and makes a {@link TrainedCache} of that run. The clients are other processes
- * than the server, or their classes would be loaded at each start.
+ * temporary folder, and makes a {@link StartupCache} of that run. The clients run in other
+ * processes, so that the cache does not contain their classes.
  */
 final class Training {
 
@@ -26,7 +25,7 @@ final class Training {
             """
             Usage: tempo train
             Runs a server under load for some seconds, and leaves a start-up cache beside the jar.
-            With it, servers start faster from their first start on, and are warm sooner.\
+            With it, servers and commands start in half the time. Run it again after an upgrade.\
             """;
 
     private static final int HTTP_SPANS = 400_000;
@@ -35,7 +34,7 @@ final class Training {
     /** Far more than any step takes. */
     private static final long PATIENCE_SECONDS = 300;
 
-    private final TrainedCache trained;
+    private final StartupCache cache;
     private final List<String> options;
     private final Path folder;
 
@@ -43,45 +42,41 @@ final class Training {
      * @param options of the server's JVM
      * @param folder for its data and its output
      */
-    Training(TrainedCache trained, List<String> options, Path folder) {
-        this.trained = trained;
+    Training(StartupCache cache, List<String> options, Path folder) {
+        this.cache = cache;
         this.options = options;
         this.folder = folder;
     }
 
     /**
-     * Runs the command; gives its exit code.
+     * Runs the command and returns its exit code.
      *
      * @param arguments those after its name
      */
-    static int run(Path jar, Path java, List<String> arguments, Map<String, String> environment)
+    static int run(StartupCache cache, JvmOptions options, List<String> arguments)
             throws InterruptedException {
         if (!arguments.isEmpty()) {
             boolean asked = arguments.get(0).matches("--?h(elp)?");
             (asked ? System.out : System.err).println(USAGE);
             return asked ? 0 : 2;
         }
-        List<String> given = JvmOptions.given();
-        List<String> options = JvmOptions.of(given, List.of(), environment);
-        TrainedCache trained =
-                TrainedCache.of(jar, java, JvmOptions.chosen(given, environment), options);
         try {
-            if (!Files.isWritable(jar.getParent())) {
-                throw new IOException("the folder " + jar.getParent() + " is not writable");
+            if (!Files.isWritable(cache.jar().getParent())) {
+                throw new IOException("the folder " + cache.jar().getParent() + " is not writable");
             }
-            System.out.println("a server runs under load, which takes up to a minute");
+            System.out.println("running a server under load, which takes up to a minute");
             Path folder = Files.createTempDirectory("tempo-train");
-            new Training(trained, options, folder).train();
+            new Training(cache, options.withDefaults(List.of()), folder).train();
             delete(folder); // after a failure it has the output
         } catch (IOException e) {
             System.err.println("no start-up cache was made: " + e.getMessage());
             return 1;
         }
-        System.out.println("the start-up cache is " + trained.cache().file());
+        System.out.println("the start-up cache is " + cache.file());
         return 0;
     }
 
-    /** As without a file, but on these ports, and blocks are cut soon. */
+    /** The default configuration, but on these ports and with blocks that are cut early. */
     static String configuration(Path data, int apiPort, int httpPort, int grpcPort) {
         return """
         server:
@@ -115,28 +110,22 @@ final class Training {
 
     /** Replaces the cache; if that fails, there is none. */
     void train() throws IOException, InterruptedException {
-        trained.delete();
-        AotCache cache = trained.cache();
-        try {
-            record(cache);
-            cache.make(options, trained.jar().toString());
-        } finally {
-            cache.forget();
+        cache.delete();
+        record();
+        if (!Files.exists(cache.file())) {
+            throw failed("the JVM wrote none with the options " + options);
         }
-        if (cache.file().toFile().length() == 0) {
-            trained.delete();
-            throw new IOException("this JVM makes none with the options " + options);
-        }
-        trained.seal();
+        cache.seal();
     }
 
-    private void record(AotCache cache) throws IOException, InterruptedException {
+    private void record() throws IOException, InterruptedException {
         int[] ports = freePorts(3);
         Files.writeString(
                 folder.resolve("tempo.yaml"),
                 configuration(Path.of("data"), ports[0], ports[1], ports[2]));
-        List<String> recording = new ArrayList<>(cache.options());
-        recording.addAll(options);
+        List<String> recording = new ArrayList<>(options);
+        // The JVM writes the cache when the server exits (JEP 514).
+        recording.addAll(List.of("-XX:AOTCacheOutput=" + cache.file(), StartupCache.QUIET));
         Process server = start(recording, "-config.file=tempo.yaml");
         try {
             TrainingQueries queries = new TrainingQueries(ports[0]);
@@ -161,7 +150,7 @@ final class Training {
             throws IOException, InterruptedException {
         await(
                 start(
-                        JvmOptions.needed(List.of("-Xmx256m", "-XX:TieredStopAtLevel=1")),
+                        List.of("-Xmx256m", "-XX:TieredStopAtLevel=1"),
                         "loadgen",
                         "--protocol=" + protocol,
                         "--endpoint=localhost:" + port,
@@ -171,10 +160,7 @@ final class Training {
     }
 
     private Process start(List<String> jvmOptions, String... arguments) throws IOException {
-        List<String> command = Launcher.java(trained.java(), jvmOptions);
-        command.addAll(List.of("-cp", trained.jar().toString(), Launcher.MAIN));
-        command.addAll(List.of(arguments));
-        return new ProcessBuilder(command)
+        return Launcher.child(cache.javaHome(), jvmOptions, cache.jar().toString(), List.of(arguments))
                 .directory(folder.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(output()))
@@ -188,15 +174,15 @@ final class Training {
         }
     }
 
-    private IOException failed(String what) {
-        return new IOException(what + "; its output is in " + output());
+    private IOException failed(String problem) {
+        return new IOException(problem + "; its output is in " + output());
     }
 
     private File output() {
         return folder.resolve("output.log").toFile();
     }
 
-    /** All are held until the last is known, so that they differ. */
+    /** Keeps each port bound until the last is chosen, so that they differ. */
     private static int[] freePorts(int count) throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         try {
@@ -211,7 +197,8 @@ final class Training {
         }
     }
 
-    private static void delete(Path folder) throws IOException {
+    /** Deletes a folder with its contents. */
+    static void delete(Path folder) throws IOException {
         try (Stream<Path> files = Files.walk(folder)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);

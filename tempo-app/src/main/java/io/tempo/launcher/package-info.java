@@ -1,5 +1,5 @@
 /**
- * The jar's entry: runs the server on a Java that is new enough. Compiled for Java 17; uses nothing
- * else of the project.
+ * The jar's entry: chooses the Java, its options and the start-up cache. Compiled for Java 17, and
+ * uses no other part of the project.
  */
 package io.tempo.launcher;

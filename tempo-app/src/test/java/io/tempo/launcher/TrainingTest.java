@@ -20,12 +20,11 @@ import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 
 /** The parts of {@code tempo train}; as a whole it runs in builds that skip the tests. */
 final class TrainingTest {
 
-    private static final Path JAVA = Path.of(System.getProperty("java.home"), "bin", "java");
+    private static final Path JAVA_HOME = Path.of(System.getProperty("java.home"));
 
     @TempDir Path folder;
 
@@ -52,7 +51,7 @@ final class TrainingTest {
         Files.writeString(folder.resolve("tempo.aot"), "of an earlier version");
         Training training =
                 new Training(
-                        TrainedCache.of(jar, JAVA, List.of(), List.of()),
+                        new StartupCache(jar, JAVA_HOME),
                         List.of("-XX:+NoSuchOption"),
                         folder);
         assertThatThrownBy(training::train)
@@ -65,6 +64,7 @@ final class TrainingTest {
     @Test
     void itTakesNoArguments() throws Exception {
         Path jar = folder.resolve("tempo.jar");
-        assertThat(Training.run(jar, JAVA, List.of("-target=querier"), Map.of())).isEqualTo(2);
+        JvmOptions none = new JvmOptions(List.of(), List.of());
+        assertThat(Training.run(new StartupCache(jar, JAVA_HOME), none, List.of("-target=querier"))).isEqualTo(2);
     }
 }
