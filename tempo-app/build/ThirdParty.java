@@ -30,7 +30,8 @@ import java.util.zip.ZipFile;
 final class ThirdParty {
 
     private static final Pattern NOTICE =
-            Pattern.compile("(?i)(META-INF/)?[^/]*(LICENSE|NOTICE|DEPENDENCIES)[^/.]*(\\.txt|\\.md)?");
+            Pattern.compile(
+                    "(?i)(META-INF/)?[^/]*(LICENSE|NOTICE|DEPENDENCIES)[^/.]*(\\.txt|\\.md)?");
 
     private ThirdParty() {}
 
@@ -65,7 +66,10 @@ final class ThirdParty {
             if (library.getEntry("META-INF/" + properties) == null) {
                 Files.write(
                         withFolder(output.resolve(properties)),
-                        List.of("groupId=" + group, "artifactId=" + artifact, "version=" + version));
+                        List.of(
+                                "groupId=" + group,
+                                "artifactId=" + artifact,
+                                "version=" + version));
             }
             for (ZipEntry entry : Collections.list(library.entries())) {
                 if (NOTICE.matcher(entry.getName()).matches()) {

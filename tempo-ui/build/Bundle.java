@@ -97,7 +97,8 @@ final class Bundle {
     static Path unpackEsbuild(String os, String arch, Path folder)
             throws IOException, InterruptedException {
         boolean windows = os.startsWith("Windows");
-        String system = windows ? "windows" : os.replace("Mac OS X", "macos").replace("Linux", "linux");
+        String system =
+                windows ? "windows" : os.replace("Mac OS X", "macos").replace("Linux", "linux");
         String processor = arch.replaceAll("amd64|x86_64", "x64").replace("aarch64", "arm64");
         String name = "/esbuild-%s-%s-%s.tgz".formatted(system, processor, ESBUILD_VERSION);
         try (InputStream archive = Bundle.class.getResourceAsStream(name)) {

@@ -15,7 +15,7 @@ final class HealthProbe {
 
     private HealthProbe() {}
 
-    /** Asks; gives the exit code: 0 if the answer was 200. */
+    /** Returns the exit code: 0 if the answer was 200. */
     static int ask(String url) {
         try (HttpClient client = HttpClient.newBuilder().connectTimeout(TIMEOUT).build()) {
             HttpResponse<String> response =
@@ -29,9 +29,9 @@ final class HealthProbe {
             System.err.println(
                     url + " answered " + response.statusCode() + ": " + response.body().strip());
         } catch (ConnectException e) {
-            System.err.println(url + " cannot be asked: nobody listens there");
+            System.err.println(url + " is unreachable: connection refused");
         } catch (IOException | IllegalArgumentException e) {
-            System.err.println(url + " cannot be asked: " + e.getMessage());
+            System.err.println(url + " is unreachable: " + e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -45,7 +45,7 @@ final class Logging {
         Logger root = Logger.getLogger("");
         root.setLevel(level);
         root.addHandler(handler);
-        // What these say at "info" is about themselves.
+        // At "info" these libraries log only their own internals.
         ARMERIA.setLevel(Level.WARNING);
         NETTY.setLevel(Level.WARNING);
         if (level != Level.FINE) {

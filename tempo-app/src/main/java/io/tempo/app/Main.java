@@ -13,7 +13,7 @@ import java.util.Optional;
 /** Starts a target, or runs a command. */
 public final class Main {
 
-    /** What the JVM's own file of security properties says. */
+    /** The values in the JDK's own file of security properties. */
     private static final Map<String, String> JVM_DEFAULTS =
             Map.of("networkaddress.cache.negative.ttl", "10");
 
@@ -26,8 +26,8 @@ public final class Main {
         System.exit(commandLineFor(args).execute(args));
     }
 
-    /** Sets what libraries and the JVM read when they are first used. */
-    static void setUp() {
+    /** Sets the properties that libraries and the JVM read on first use. */
+    private static void setUp() {
         // Before the first logger: the standard manager stops logging as soon as the process is
         // told to end.
         System.setProperty("java.util.logging.manager", LastingLogManager.class.getName());
@@ -41,14 +41,13 @@ public final class Main {
     }
 
     /**
-     * The JVM keeps the addresses of a name for half a minute. Who looks them up again and again,
-     * as queriers do to find query-frontends, wants to see what has changed; all else keeps its
-     * connections.
+     * The JVM caches DNS results for half a minute. Queriers resolve the query-frontends' name
+     * repeatedly and must see changes sooner; other clients keep their connections.
      */
     static void forgetNamesSoon() {
         for (String key :
                 List.of("networkaddress.cache.ttl", "networkaddress.cache.negative.ttl")) {
-            // Unless the operator has said something, with a security properties file.
+            // An operator's own security properties take precedence.
             String set = Security.getProperty(key);
             if (set == null || set.equals(JVM_DEFAULTS.get(key))) {
                 Security.setProperty(key, "1");
@@ -61,9 +60,13 @@ public final class Main {
         return commandLine(TempoCommand.COMMANDS);
     }
 
-    /** The same with only those that the arguments can mean: reading their options takes long. */
+    /** The command line with only the command that the arguments name, which starts faster. */
     static CommandLine commandLineFor(String... arguments) {
         if (Arrays.stream(arguments).allMatch(argument -> argument.startsWith("-"))) {
+            return commandLine(List.of());
+        }
+        if (arguments[0].equals("help")) {
+            // picocli would run the command that follows.
             return commandLine(List.of());
         }
         for (Class<?> command : TempoCommand.COMMANDS) {
@@ -75,8 +78,7 @@ public final class Main {
     }
 
     /**
-     * The command line. What is wrong with one is said in one line, and the exit code is 2; so is
-     * why a command failed, with exit code 1.
+     * Reports a usage error in one line with exit code 2, and a failed command with exit code 1.
      */
     private static CommandLine commandLine(List<Class<?>> commands) {
         CommandLine tempo =
@@ -116,7 +118,7 @@ public final class Main {
     }
 
     /**
-     * Ends this process if the launcher that started it is killed: nobody would be left to stop it.
+     * Exits when the launcher is killed, so that no orphan keeps the ports and the data folder.
      */
     private static void endWithLauncher() {
         String pid = System.getProperty("tempo.launcher.pid");

@@ -2,6 +2,7 @@ package io.tempo.app;
 
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
+import io.tempo.core.config.LogFormat;
 import io.tempo.core.config.loader.LoadedConfig;
 
 import org.slf4j.Logger;
@@ -39,9 +40,9 @@ final class Server {
                         Thread.ofPlatform().name("shutdown").unstarted(() -> stop(process)));
         StopSignals.areSuccess();
         process.started();
-        if (loaded.zeroConfig()) {
-            process.addresses().forEach(System.out::println);
-        }
+        // A collector of JSON logs reads standard output too, and expects no plain lines.
+        boolean json = loaded.config().server().logFormat() == LogFormat.JSON;
+        process.addresses().forEach(json ? log::info : System.out::println);
         process.failure().join();
         return 1;
     }

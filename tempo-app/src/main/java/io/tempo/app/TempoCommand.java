@@ -27,7 +27,7 @@ import java.util.concurrent.Callable;
  */
 final class TempoCommand implements Callable<Integer> {
 
-    /** What may follow {@code tempo} in place of flags. */
+    /** The commands that may follow {@code tempo} in place of flags. */
     static final List<Class<?>> COMMANDS =
             List.of(
                     QueryCommand.class,
@@ -56,6 +56,9 @@ final class TempoCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         List<String> arguments = new ArrayList<>(spec.commandLine().getUnmatchedArguments());
+        if (!arguments.isEmpty() && !arguments.getFirst().startsWith("-")) {
+            return Help.answer(spec.commandLine(), arguments);
+        }
         String target = targetOption.getValue();
         if (target != null) {
             arguments.add("-target=" + target);
@@ -69,12 +72,7 @@ final class TempoCommand implements Callable<Integer> {
         }
         return switch (loaded.mode()) {
             case HELP -> {
-                System.out.println(
-                        "Usage: tempo [flags] | tempo query search|trace|tags|values|metrics"
-                                + " [options] | tempo blocks list|inspect|verify|convert [options]"
-                                + " | tempo export QUERY [options] | tempo redact [options]"
-                                + " | tempo loadgen [options] | tempo train\n");
-                System.out.print(ConfigLoader.usage());
+                spec.commandLine().getOut().println(Help.full().strip());
                 yield 0;
             }
             case VERSION -> {

@@ -160,7 +160,8 @@ final class Training {
     }
 
     private Process start(List<String> jvmOptions, String... arguments) throws IOException {
-        return Launcher.child(cache.javaHome(), jvmOptions, cache.jar().toString(), List.of(arguments))
+        return Launcher.child(
+                        cache.javaHome(), jvmOptions, cache.jar().toString(), List.of(arguments))
                 .directory(folder.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(output()))

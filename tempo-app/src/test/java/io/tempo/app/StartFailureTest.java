@@ -2,6 +2,8 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.storage.DirectoryLock;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -164,7 +166,7 @@ final class StartFailureTest {
                                         """
                                                 .formatted(listener, taken.getLocalPort(), other)))
                         .contains("cannot listen at localhost:" + taken.getLocalPort())
-                        .contains("in use");
+                        .contains("in use", "-server." + listener + "-listen-port=");
             }
         }
     }
@@ -181,8 +183,22 @@ final class StartFailureTest {
                                         otlp: {protocols: {http: {endpoint: "localhost:%d"}}}
                                     """
                                             .formatted(taken.getLocalPort())))
-                    .contains("cannot listen at localhost:" + taken.getLocalPort());
+                    .contains("cannot listen at localhost:" + taken.getLocalPort())
+                    .contains("-distributor.receivers.otlp.http.endpoint=");
         }
+    }
+
+    @Test
+    void aFolderOfARunningServer() throws IOException {
+        try (var _ = DirectoryLock.take("live_store.wal.path", folder.resolve("live"))) {
+            assertThat(failureOf("all", ""))
+                    .contains("Is Tempo already running?", "-live-store.wal.path=");
+        }
+    }
+
+    @Test
+    void aMistypedFlag() {
+        assertThat(failure("-confg.file=x")).endsWith("did you mean -config.file?");
     }
 
     @Test

@@ -51,9 +51,7 @@ final class TrainingTest {
         Files.writeString(folder.resolve("tempo.aot"), "of an earlier version");
         Training training =
                 new Training(
-                        new StartupCache(jar, JAVA_HOME),
-                        List.of("-XX:+NoSuchOption"),
-                        folder);
+                        new StartupCache(jar, JAVA_HOME), List.of("-XX:+NoSuchOption"), folder);
         assertThatThrownBy(training::train)
                 .hasMessage(
                         "the server did not start; its output is in "
@@ -65,6 +63,7 @@ final class TrainingTest {
     void itTakesNoArguments() throws Exception {
         Path jar = folder.resolve("tempo.jar");
         JvmOptions none = new JvmOptions(List.of(), List.of());
-        assertThat(Training.run(new StartupCache(jar, JAVA_HOME), none, List.of("-target=querier"))).isEqualTo(2);
+        assertThat(Training.run(new StartupCache(jar, JAVA_HOME), none, List.of("-target=querier")))
+                .isEqualTo(2);
     }
 }

@@ -22,7 +22,6 @@ import io.tempo.querier.frontend.RecentSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -92,16 +91,7 @@ final class AllInOne implements Composition {
 
     @Override
     public List<String> addresses(Shell shell) {
-        List<String> lines = new ArrayList<>();
-        lines.add("look at traces  http://localhost:" + shell.httpPort());
-        lines.add(
-                "send spans to   http://localhost:"
-                        + intake.httpPort()
-                        + "/v1/traces (OTLP/HTTP) or localhost:"
-                        + intake.grpcPort()
-                        + " (OTLP/gRPC)");
-        lines.add("data is kept in " + whereDataIs(shell.config()) + ", " + forHowLong(shell));
-        return lines;
+        return List.of("data is kept in " + whereDataIs(shell.config()) + ", " + forHowLong(shell));
     }
 
     private static String forHowLong(Shell shell) {
@@ -123,7 +113,11 @@ final class AllInOne implements Composition {
         StorageConfig.Trace trace = config.storage().trace();
         Path live = config.liveStore().wal().path().toAbsolutePath().normalize();
         return switch (trace.backend()) {
-            case LOCAL -> trace.local().path().toAbsolutePath().normalize().getParent().toString();
+            case LOCAL -> {
+                Path blocks = trace.local().path().toAbsolutePath().normalize();
+                boolean together = blocks.endsWith("blocks") && live.startsWith(blocks.getParent());
+                yield together ? blocks.getParent().toString() : blocks + " and " + live;
+            }
             case S3, GCS, AZURE ->
                     "bucket " + trace.s3().bucket() + ", and until it is there in " + live;
         };

@@ -38,7 +38,7 @@ interface Composition {
         return Optional.empty();
     }
 
-    /** What somebody who starts for the first time wants to know, a line each. */
+    /** Lines to print at the start, after those of {@link Addresses}. */
     default List<String> addresses(Shell shell) {
         return List.of();
     }

@@ -1,5 +1,6 @@
 package io.tempo.app.process;
 
+import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.files.FileFailure;
@@ -10,6 +11,10 @@ import java.util.concurrent.CompletionException;
 public final class StartException extends Exception {
 
     private static final long serialVersionUID = 1L;
+
+    private static final String RECEIVER_FLAGS =
+            " -distributor.receivers.otlp.http.endpoint=HOST:PORT"
+                    + " -distributor.receivers.otlp.grpc.endpoint=HOST:PORT";
 
     StartException(String message) {
         super(message);
@@ -26,7 +31,24 @@ public final class StartException extends Exception {
         } catch (ConfigException wrong) {
             return new StartException(wrong.getMessage(), wrong);
         }
-        return new StartException(loaded.problem(explain(failure)).toString(), failure);
+        String reason = explain(failure);
+        return new StartException(
+                loaded.problem(reason) + advice(reason, loaded.config().target()), failure);
+    }
+
+    /** The flags that help when a port or a folder is in use; empty for other failures. */
+    private static String advice(String reason, Target target) {
+        if (reason.startsWith("cannot listen at ") && reason.contains("in use")) {
+            boolean receives = target == Target.ALL || target == Target.DISTRIBUTOR;
+            return ". Is Tempo already running? Other ports are set with"
+                    + " -server.http-listen-port=PORT -server.grpc-listen-port=PORT"
+                    + (receives ? RECEIVER_FLAGS : "");
+        }
+        if (reason.contains(" is in use by another process")) {
+            return ". Is Tempo already running? Other folders are set with -live-store.wal.path=DIR"
+                    + (target == Target.ALL ? " -storage.trace.local.path=DIR" : "");
+        }
+        return "";
     }
 
     /** Whether the configuration has to change, whatever the machine is like. */

@@ -9,6 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -84,12 +85,11 @@ public final class TempoProcess implements AutoCloseable {
                 (System.nanoTime() - beganNanos) / 1_000_000);
     }
 
-    /**
-     * Where to send, where to ask, where data is kept, a line each: for somebody who starts for the
-     * first time.
-     */
+    /** The addresses that it listens on, and the location of its data, one a line. */
     public List<String> addresses() {
-        return composition.addresses(shell);
+        List<String> lines = new ArrayList<>(Addresses.of(shell.config(), this));
+        lines.addAll(composition.addresses(shell));
+        return lines;
     }
 
     /** Completed with the reason, in one line, if a part fails for good: the process has to end. */

@@ -1,9 +1,9 @@
 package io.tempo.core.config.loader;
 
 import io.tempo.core.config.schema.ConfigException;
-import io.tempo.core.config.schema.Rendering;
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
+import io.tempo.core.config.schema.Spelling;
 import io.tempo.core.config.schema.ValueType;
 
 import java.io.IOException;
@@ -74,7 +74,11 @@ record CommandLine(
             String word = arguments.get(i);
             if (word.length() < 2 || word.charAt(0) != '-' || word.equals("--")) {
                 throw ConfigException.commandLine(
-                        word, "not a flag; what is true or false is written -name=true");
+                        word,
+                        word.matches("(?i)true|false")
+                                ? "not a flag; a boolean flag is written -name=true"
+                                : "not a flag; a command comes first, and a file is named with"
+                                        + " -config.file=");
             }
             String text = word.substring(word.startsWith("--") ? 2 : 1);
             int equals = text.indexOf('=');
@@ -118,36 +122,16 @@ record CommandLine(
         return new CommandLine(file, expand, mode, healthUrl, List.copyOf(settings));
     }
 
-    /** Text for {@code -help}: each flag with its default and key. */
-    static String usage() {
-        StringBuilder out = new StringBuilder();
-        line(out, "config.file", "", "the YAML file to read");
-        line(out, "config.expand-env", "false", "replace ${NAME} in the file from the environment");
-        line(out, "config.verify", "false", "check the configuration and exit");
-        line(out, "version", "false", "print the version and exit");
-        line(out, "help", "false", "print this and exit");
-        line(out, "health", "false", "ask a running process whether it is ready and exit");
-        line(out, "health.url", DEFAULT_HEALTH_URL, "what -health asks");
-        PATHS.forEach(
-                (flag, path) -> {
-                    SchemaNode.Leaf leaf = Schema.leafAt(path);
-                    line(out, flag, Rendering.defaultOf(leaf), "sets " + path);
-                });
-        return out.toString();
-    }
-
-    private static void line(StringBuilder out, String flag, String value, String meaning) {
-        out.append("  -").append(flag);
-        if (!value.isEmpty()) {
-            out.append('=').append(value);
-        }
-        out.append("\n        ").append(meaning).append('\n');
-    }
-
     private static SchemaNode.Leaf leaf(String name, String flag) {
         String path = PATHS.get(name);
         if (path == null) {
-            throw ConfigException.commandLine(flag, "unknown flag; -help lists those there are");
+            List<String> known = new ArrayList<>(PATHS.keySet());
+            known.addAll(OWN.keySet());
+            String advice =
+                    Spelling.nearest(name, known)
+                            .map(near -> "did you mean -" + near + "?")
+                            .orElse("-help lists the flags and commands");
+            throw ConfigException.commandLine(flag, "unknown flag; " + advice);
         }
         return Schema.leafAt(path);
     }

@@ -111,7 +111,7 @@ public final class ConfigLoader {
 
     /** The flags, for {@code -help}. */
     public static String usage() {
-        return CommandLine.usage();
+        return FlagHelp.text();
     }
 
     /**

@@ -198,7 +198,7 @@ public final class Decoder {
         if (advice != null) {
             message.append("; ").append(advice);
         } else {
-            String near = nearest(entry.key(), schema);
+            String near = Spelling.nearest(entry.key(), schema.children().keySet()).orElse(null);
             String below = near == null ? below(entry.key(), schema) : null;
             if (below != null) {
                 message.append("; it belongs below ").append(below);
@@ -223,38 +223,5 @@ public final class Decoder {
             }
         }
         return blocks.isEmpty() ? null : String.join(" or ", blocks);
-    }
-
-    private static String nearest(String key, SchemaNode.Block schema) {
-        String best = null;
-        int bestDistance = Math.min(3, key.length() / 3 + 1);
-        for (String known : schema.children().keySet()) {
-            if (Math.abs(known.length() - key.length()) < bestDistance) {
-                int distance = distance(key, known);
-                if (distance < bestDistance) {
-                    best = known;
-                    bestDistance = distance;
-                }
-            }
-        }
-        return best;
-    }
-
-    /** Levenshtein's. */
-    private static int distance(String a, String b) {
-        int[] row = new int[b.length() + 1];
-        for (int j = 0; j <= b.length(); j++) {
-            row[j] = j;
-        }
-        for (int i = 1; i <= a.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j <= b.length(); j++) {
-                int replaced = diagonal + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.min(replaced, Math.min(row[j], row[j - 1]) + 1);
-            }
-        }
-        return row[b.length()];
     }
 }

@@ -160,7 +160,15 @@ class CommandLineTest {
                     assertThat(Schema.leafAt(path)).as(flag).isNotNull();
                     assertThat(usage).contains("-" + flag);
                 });
-        assertThat(usage).contains("-server.http-listen-port=3200\n").contains("-config.verify");
+        assertThat(usage).contains("-server.http-listen-port=3200 ").contains("-config.verify");
+        assertThat(usage)
+                .containsSubsequence(
+                        "Common flags",
+                        "-storage.trace.local.path",
+                        "Other flags",
+                        "-ingest.topic",
+                        "have no effect",
+                        "-enable-go-runtime-metrics");
     }
 
     @Test

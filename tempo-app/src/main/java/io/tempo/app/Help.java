@@ -1,0 +1,90 @@
+package io.tempo.app;
+
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.schema.Spelling;
+
+import picocli.CommandLine;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The texts of {@code tempo help} and {@code -help}, and the answer to an unknown command. */
+final class Help {
+
+    private static final String USAGE =
+            """
+            Usage: tempo [flags]            run the server; it needs no flags or configuration
+                   tempo COMMAND [options]
+
+            Commands:
+            """;
+
+    private Help() {}
+
+    /** The commands, then the server's flags. */
+    static String full() {
+        return commands() + "\n" + ConfigLoader.usage();
+    }
+
+    /**
+     * Answers a command line that begins with neither a flag nor one of {@link
+     * TempoCommand#COMMANDS}.
+     *
+     * @return the exit code
+     */
+    static int answer(CommandLine tempo, List<String> words) {
+        boolean asked = words.getFirst().equals("help");
+        String topic = asked && words.size() > 1 ? words.get(1) : words.getFirst();
+        CommandLine command = Main.commandLine().getSubcommands().get(topic);
+        if (asked && command != null) {
+            for (String word : words.subList(2, words.size())) {
+                command = command.getSubcommands().getOrDefault(word, command);
+            }
+            command.usage(tempo.getOut());
+        } else if (asked && (topic.startsWith("-") || summaries().containsKey(topic))) {
+            tempo.getOut().println(commands() + "\ntempo -help lists the server's flags.");
+        } else {
+            tempo.getErr().println(unknown(topic));
+            return CommandLine.ExitCode.USAGE;
+        }
+        return CommandLine.ExitCode.OK;
+    }
+
+    private static String unknown(String word) {
+        String advice;
+        if (word.matches("(?i).*\\.ya?ml")) {
+            advice = "To read a configuration file, use -config.file=" + word;
+        } else if (word.matches("serve|server|start|run")) {
+            advice = "To run the server, give no command";
+        } else if (word.equals("version")) {
+            advice = "Did you mean -version?";
+        } else if (word.equals("train")) {
+            advice = "It needs the launcher: java -jar tempo.jar train";
+        } else {
+            advice =
+                    Spelling.nearest(word, summaries().keySet())
+                            .map(near -> "Did you mean " + near + "?")
+                            .orElse("See tempo help");
+        }
+        return "unknown command '%s'; the commands are %s. %s"
+                .formatted(word, String.join(", ", summaries().keySet()), advice);
+    }
+
+    private static String commands() {
+        StringBuilder text = new StringBuilder(USAGE);
+        summaries().forEach((name, summary) -> text.append("  %-9s%s\n".formatted(name, summary)));
+        return text.toString();
+    }
+
+    private static Map<String, String> summaries() {
+        Map<String, String> summaries = new LinkedHashMap<>();
+        for (Class<?> type : TempoCommand.COMMANDS) {
+            CommandLine.Command command = type.getAnnotation(CommandLine.Command.class);
+            summaries.put(command.name(), command.description()[0]);
+        }
+        summaries.put("train", "Writes a start-up cache beside the jar, for faster starts.");
+        summaries.put("help", "Explains a command: tempo help COMMAND.");
+        return summaries;
+    }
+}
