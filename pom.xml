@@ -53,6 +53,7 @@
     <version.zstd-jni>1.5.7-28</version.zstd-jni>
     <version.re2j>1.8</version.re2j>
     <version.caffeine>3.3.1</version.caffeine>
+    <version.nimbus>10.10</version.nimbus>
     <version.slf4j>2.0.20</version.slf4j>
     <version.thrift>0.25.0</version.thrift>
     <version.brave>6.3.1</version.brave>
@@ -154,6 +155,7 @@
       <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-format-structures</artifactId><version>${version.parquet}</version></dependency>
       <dependency><groupId>io.airlift</groupId><artifactId>aircompressor-v3</artifactId><version>${version.aircompressor}</version></dependency>
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${version.zstd-jni}</version></dependency>
+      <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>${version.nimbus}</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${version.re2j}</version></dependency>
       <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId><version>${version.caffeine}</version></dependency>
       <dependency>
