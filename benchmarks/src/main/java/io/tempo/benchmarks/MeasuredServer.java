@@ -3,6 +3,7 @@ package io.tempo.benchmarks;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -18,7 +19,7 @@ import java.util.stream.Stream;
  */
 final class MeasuredServer implements AutoCloseable {
 
-    private static final long START_SECONDS = 120;
+    private static final long START_SECONDS = 300;
     private static final long STOP_SECONDS = 600;
     private static final int LOOK_MILLIS = 10;
 
@@ -106,6 +107,35 @@ final class MeasuredServer implements AutoCloseable {
 
     long peakMegabytes() {
         return ProcessCost.peakMegabytes(process);
+    }
+
+    long openFiles() throws IOException {
+        return ProcessCost.openFiles(jvm());
+    }
+
+    /** Runs a full garbage collection, with the {@code jcmd} of this JDK. */
+    void collectGarbage() throws IOException, InterruptedException {
+        Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+        Process run =
+                new ProcessBuilder(jcmd.toString(), Long.toString(jvm().pid()), "GC.run")
+                        .redirectErrorStream(true)
+                        .start();
+        String answer = new String(run.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (run.waitFor() != 0) {
+            throw new IOException("jcmd failed: " + answer.strip());
+        }
+    }
+
+    /** The launcher may run the server in a child process. */
+    private ProcessHandle jvm() {
+        return process.children().findFirst().orElse(process.toHandle());
+    }
+
+    /** Ends the process as {@code kill -9} does, and waits for that. */
+    void kill() {
+        ProcessHandle jvm = jvm();
+        close();
+        jvm.onExit().join();
     }
 
     /** Waits until it has nothing to do for some seconds, or for five minutes at most. */

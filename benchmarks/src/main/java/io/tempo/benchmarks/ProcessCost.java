@@ -39,6 +39,13 @@ final class ProcessCost {
                 .orElse(0);
     }
 
+    /** File descriptors of one process, sockets included. */
+    static long openFiles(ProcessHandle process) throws IOException {
+        try (Stream<Path> files = Files.list(Path.of("/proc/" + process.pid() + "/fd"))) {
+            return files.count();
+        }
+    }
+
     private static Stream<ProcessHandle> tree(Process process) {
         return Stream.concat(Stream.of(process.toHandle()), process.descendants());
     }

@@ -1,5 +1,11 @@
 package io.tempo.benchmarks;
 
+import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceResponse;
+import io.tempo.core.load.LoadRequest;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -7,12 +13,27 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HexFormat;
+import java.util.Optional;
 
 /** Asks a server with Tempo's API over HTTP. */
 final class ServerApi implements AutoCloseable {
 
     private static final String JSON = "application/json";
+    private static final String TENANT = "X-Scope-OrgID";
+
+    /** For requests that need no data; a server without multitenancy ignores it. */
+    private static final String PROBE_TENANT = "single-tenant";
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final ObjectMapper MAPPER = new ObjectMapper();
+    private static final int MAX_TRIES = 120;
+
+    static {
+        // Shorter than the server's idle timeout: a POST on a connection just closed would fail.
+        System.setProperty("jdk.httpclient.keepalive.timeout", "5");
+    }
 
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -33,35 +54,109 @@ final class ServerApi implements AutoCloseable {
         HttpRequest nothing =
                 HttpRequest.newBuilder(otlp.resolve("/v1/traces"))
                         .header("Content-Type", "application/x-protobuf")
+                        .header(TENANT, PROBE_TENANT)
                         .POST(HttpRequest.BodyPublishers.noBody())
                         .build();
         try {
             return send(nothing).statusCode() == 200
-                    && send(get("/api/search?limit=1&q=%7B%7D", JSON)).statusCode() == 200;
+                    && send(get(PROBE_TENANT, "/api/search?limit=1&q=%7B%7D", JSON)).statusCode()
+                            == 200;
         } catch (IOException notYet) {
             return false;
         }
     }
 
+    /** Whether {@code /ready} says that all acknowledged spans are found. */
+    boolean saysReady() throws IOException, InterruptedException {
+        return send(get(PROBE_TENANT, "/ready", "*/*")).statusCode() == 200;
+    }
+
+    /**
+     * Sends spans, again after a second while the server asks for that.
+     *
+     * @return how often the request was refused
+     * @throws IOException unless all its spans were accepted in the end
+     */
+    int push(LoadRequest request) throws IOException, InterruptedException {
+        HttpRequest.Builder post =
+                HttpRequest.newBuilder(otlp.resolve("/v1/traces"))
+                        .timeout(TIMEOUT)
+                        .header("Content-Type", "application/x-protobuf")
+                        .header(TENANT, request.tenant())
+                        .POST(HttpRequest.BodyPublishers.ofByteArray(request.body()));
+        if (request.isCompressed()) {
+            post.header("Content-Encoding", "gzip");
+        }
+        for (int refusals = 0; ; refusals++) {
+            HttpResponse<byte[]> response = send(post.build());
+            int status = response.statusCode();
+            if (status == 200 && rejectedSpans(response.body()) == 0) {
+                return refusals;
+            }
+            if ((status != 429 && status != 503) || refusals == MAX_TRIES) {
+                throw failure(response, "spans of " + request.tenant());
+            }
+            Thread.sleep(1_000);
+        }
+    }
+
+    private static long rejectedSpans(byte[] response) throws IOException {
+        return ExportTraceServiceResponse.parseFrom(response)
+                .getPartialSuccess()
+                .getRejectedSpans();
+    }
+
+    /** The JSON of a tenant's query; fails if it is partial. */
+    JsonNode query(String tenant, String path, String query, long startSeconds, long endSeconds)
+            throws IOException, InterruptedException {
+        String uri = path + "?" + question(query, startSeconds, endSeconds);
+        HttpResponse<byte[]> response = send(get(tenant, uri, JSON));
+        if (response.statusCode() != 200) {
+            throw failure(response, uri + " of " + tenant);
+        }
+        Optional<String> partial = response.headers().firstValue("x-tempo-partial");
+        if (partial.isPresent()) {
+            throw new IOException("partial answer for " + uri + ": " + partial.get());
+        }
+        return MAPPER.readTree(response.body());
+    }
+
+    /** How many spans a tenant has in a time range. */
+    long count(String tenant, long startSeconds, long endSeconds)
+            throws IOException, InterruptedException {
+        String query = "{} | count_over_time()";
+        JsonNode answer = query(tenant, "/api/metrics/query", query, startSeconds, endSeconds);
+        return Math.round(answer.at("/series/0/value").asDouble());
+    }
+
+    /** The server's own metrics. */
+    String scrape() throws IOException, InterruptedException {
+        return new String(answer(PROBE_TENANT, "/metrics", "*/*"), StandardCharsets.UTF_8);
+    }
+
     /** Traces that match a query, from the newest on. */
     void search(String query, long startSeconds, long endSeconds)
             throws IOException, InterruptedException {
-        answer("/api/search?" + question(query, startSeconds, endSeconds), JSON);
+        answer(PROBE_TENANT, "/api/search?" + question(query, startSeconds, endSeconds), JSON);
     }
 
     void metrics(String query, long startSeconds, long endSeconds)
             throws IOException, InterruptedException {
-        answer("/api/metrics/query_range?" + question(query, startSeconds, endSeconds), JSON);
+        answer(PROBE_TENANT, "/api/metrics/query_range?" + question(query, startSeconds, endSeconds), JSON);
     }
 
     /** Gets a trace as Grafana does; fails if there is none. */
     void trace(byte[] id) throws IOException, InterruptedException {
-        answer("/api/v2/traces/" + HexFormat.of().formatHex(id), "application/protobuf");
+        trace(PROBE_TENANT, HexFormat.of().formatHex(id));
+    }
+
+    void trace(String tenant, String id) throws IOException, InterruptedException {
+        answer(tenant, "/api/v2/traces/" + id, "application/protobuf");
     }
 
     /** Something that costs the server nothing. */
     void echo() throws IOException, InterruptedException {
-        answer("/api/echo", JSON);
+        answer(PROBE_TENANT, "/api/echo", JSON);
     }
 
     private static String question(String query, long startSeconds, long endSeconds) {
@@ -70,17 +165,27 @@ final class ServerApi implements AutoCloseable {
                         URLEncoder.encode(query, StandardCharsets.UTF_8), startSeconds, endSeconds);
     }
 
-    private void answer(String path, String accept) throws IOException, InterruptedException {
-        HttpResponse<byte[]> response = send(get(path, accept));
+    private byte[] answer(String tenant, String path, String accept)
+            throws IOException, InterruptedException {
+        HttpResponse<byte[]> response = send(get(tenant, path, accept));
         if (response.statusCode() != 200) {
-            String body = new String(response.body(), StandardCharsets.UTF_8);
-            throw new IOException(
-                    "status %d for %s: %s".formatted(response.statusCode(), path, body.strip()));
+            throw failure(response, path);
         }
+        return response.body();
     }
 
-    private HttpRequest get(String path, String accept) {
-        return HttpRequest.newBuilder(api.resolve(path)).header("Accept", accept).build();
+    private static IOException failure(HttpResponse<byte[]> response, String request) {
+        String body = new String(response.body(), StandardCharsets.UTF_8);
+        return new IOException(
+                "status %d for %s: %s".formatted(response.statusCode(), request, body.strip()));
+    }
+
+    private HttpRequest get(String tenant, String path, String accept) {
+        return HttpRequest.newBuilder(api.resolve(path))
+                .timeout(TIMEOUT)
+                .header("Accept", accept)
+                .header(TENANT, tenant)
+                .build();
     }
 
     private HttpResponse<byte[]> send(HttpRequest request)

@@ -1,5 +1,7 @@
 package io.tempo.benchmarks;
 
+import io.tempo.core.load.Traffic;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -11,11 +13,9 @@ import java.math.RoundingMode;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 
 /**
  * Measures a server with Tempo's API: starts it, sends spans, asks, and prints what that took and
@@ -27,7 +27,9 @@ import java.util.stream.Stream;
             "Starts a server with Tempo's API some times, sends it spans and questions, and prints"
                     + " what that takes.",
             "It runs in a new folder, where it must keep its data: as it does by default, or by"
-                    + " relative paths in its configuration."
+                    + " relative paths in its configuration.",
+            "With --compare it runs two jars side by side on each shape of traffic instead, and"
+                    + " prints the ratios of their CPU seconds."
         },
         mixinStandardHelpOptions = true,
         showDefaultValues = true,
@@ -42,7 +44,7 @@ public final class ServerBenchmark implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "COMMAND",
-            arity = "1..*",
+            arity = "0..*",
             description = "the server's command after --: -- java -jar tempo.jar")
     private List<String> command;
 
@@ -60,6 +62,22 @@ public final class ServerBenchmark implements Callable<Integer> {
             description = "millions of spans to warm it up, and as many to measure it then")
     private int millions = 6;
 
+    @Option(
+            names = "--compare",
+            arity = "2",
+            paramLabel = "JAR",
+            description = "the baseline's tempo.jar, then the candidate's")
+    private List<Path> compared;
+
+    @Option(names = "--shapes", split = ",", description = "the shapes to compare on")
+    private List<Traffic> shapes;
+
+    @Option(names = "--scale", description = "multiplies the spans of each compared shape")
+    private double scale = 1;
+
+    @Option(names = "--untrained", description = "compare without trained start-up caches")
+    private boolean untrained;
+
     /** A question to the server. */
     @FunctionalInterface
     private interface Question {
@@ -75,20 +93,18 @@ public final class ServerBenchmark implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        if ((command == null) == (compared == null)) {
+            throw new IOException("give either a server's command after --, or --compare");
+        }
+        if (compared != null) {
+            compare();
+            return 0;
+        }
         if (!Files.isRegularFile(loadJar)) {
             throw new IOException(loadJar + " is missing: run mvn -DskipTests package");
         }
         Path folder = Files.createTempDirectory("server-benchmark");
-        // It runs in another folder than this program.
-        List<String> absolute =
-                command.stream()
-                        .map(
-                                word ->
-                                        new File(word).isFile()
-                                                ? Path.of(word).toAbsolutePath()
-                                                : word)
-                        .map(Object::toString)
-                        .toList();
+        List<String> absolute = ServerSetup.absolute(command);
         for (String word : absolute) {
             if (new File(word).isFile()) {
                 print(
@@ -104,10 +120,21 @@ public final class ServerBenchmark implements Callable<Integer> {
             questions(absolute, folder, server, loads);
             warm(absolute, folder, server);
         }
-        try (Stream<Path> files = Files.walk(folder)) {
-            files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
-        }
+        ServerSetup.delete(folder);
         return 0;
+    }
+
+    private void compare() throws IOException, InterruptedException {
+        if (compared.size() != 2 || !(scale > 0)) {
+            throw new IOException("--compare takes two jars, and --scale a positive number");
+        }
+        Path folder = Files.createTempDirectory("server-benchmark");
+        ShapeComparison comparison = new ShapeComparison(compared, folder, scale);
+        if (!untrained) {
+            comparison.train();
+        }
+        comparison.run(shapes == null ? List.of(Traffic.values()) : shapes);
+        ServerSetup.delete(folder);
     }
 
     private static void print(String what, int decimals, String unit, double value) {

@@ -1,0 +1,111 @@
+package io.tempo.benchmarks;
+
+import java.io.File;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A single process that takes every shape of traffic: with tenants, the metrics-generator, and no
+ * limits on rates and sizes, on free ports.
+ *
+ * @param command starts it with its configuration
+ * @param folder for {@link MeasuredServer}
+ */
+record ServerSetup(List<String> command, Path folder, ServerApi api) implements AutoCloseable {
+
+    private static final String YAML =
+            """
+            multitenancy_enabled: true
+            server:
+              http_listen_address: 127.0.0.1
+              http_listen_port: %d
+              grpc_listen_address: 127.0.0.1
+              grpc_listen_port: %d
+            distributor:
+              max_attribute_bytes: 0
+              receivers:
+                otlp:
+                  protocols:
+                    http:
+                      endpoint: 127.0.0.1:%d
+            live_store:
+              wal:
+                path: live
+            storage:
+              trace:
+                backend: local
+                local:
+                  path: blocks
+            query_frontend:
+              query_end_cutoff: 0s
+            overrides:
+              defaults:
+                ingestion:
+                  rate_limit_bytes: 1000000000
+                  burst_size_bytes: 1000000000
+                  max_traces_per_user: 0
+                global:
+                  max_bytes_per_trace: 0
+                metrics_generator:
+                  processors: [span-metrics, service-graphs]
+            """;
+
+    /**
+     * Writes the configuration into a folder.
+     *
+     * @param program the server's command without a configuration: {@code java -jar tempo.jar}
+     */
+    static ServerSetup create(List<String> program, Path folder) throws IOException {
+        Path yaml = Files.createDirectories(folder).resolve("tempo.yaml").toAbsolutePath();
+        List<String> command = new ArrayList<>(absolute(program));
+        command.add("-config.file=" + yaml);
+        try (ServerSocket http = freePort();
+                ServerSocket grpc = freePort();
+                ServerSocket otlp = freePort()) {
+            Files.writeString(
+                    yaml,
+                    YAML.formatted(http.getLocalPort(), grpc.getLocalPort(), otlp.getLocalPort()));
+            return new ServerSetup(command, folder, new ServerApi(uri(http), uri(otlp)));
+        }
+    }
+
+    private static ServerSocket freePort() throws IOException {
+        return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    }
+
+    private static URI uri(ServerSocket port) {
+        return URI.create("http://127.0.0.1:" + port.getLocalPort());
+    }
+
+    /** A command with absolute paths of its files, as it runs in another folder. */
+    static List<String> absolute(List<String> command) {
+        return command.stream()
+                .map(word -> new File(word).isFile() ? new File(word).getAbsolutePath() : word)
+                .toList();
+    }
+
+    /** Deletes a folder with everything in it. */
+    static void delete(Path folder) throws IOException {
+        try (Stream<Path> files = Files.walk(folder)) {
+            files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
+        }
+    }
+
+    /** Starts the server, and waits until it is ready. */
+    MeasuredServer start() throws IOException, InterruptedException {
+        return MeasuredServer.start(command, folder, api);
+    }
+
+    @Override
+    public void close() {
+        api.close();
+    }
+}
