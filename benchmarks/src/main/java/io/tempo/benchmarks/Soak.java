@@ -41,7 +41,9 @@ public final class Soak implements Callable<Integer> {
     private static final double GROWTH = 0.1;
 
     private static final double HEAP_NOISE_MEGABYTES = 4;
-    private static final double FILES_NOISE = 10;
+
+    /** Files of blocks stay open for a minute after a query, and logs until their next sync. */
+    private static final double FILES_NOISE = 32;
 
     @Parameters(
             paramLabel = "COMMAND",

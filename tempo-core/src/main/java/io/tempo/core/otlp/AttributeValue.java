@@ -26,6 +26,8 @@ public final class AttributeValue {
 
     private static final int STRING_TAG = STRING << 3 | MessageType.BYTES;
 
+    private static final byte[] NO_BYTES = {};
+
     private byte[] bytes;
     private byte type;
     private int offset;
@@ -68,6 +70,9 @@ public final class AttributeValue {
 
     /** There is no value. */
     void clear() {
+        bytes = NO_BYTES;
+        offset = 0;
+        length = 0;
         type = ValueType.NIL;
     }
 

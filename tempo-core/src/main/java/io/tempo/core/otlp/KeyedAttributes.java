@@ -49,6 +49,12 @@ public final class KeyedAttributes {
         Arrays.fill(from, -1);
     }
 
+    /** Drops the references to the request. */
+    void end() {
+        bytes = null;
+        value.clear();
+    }
+
     /** An encoded KeyValue; nearly all are a short key, then the value, and nothing else. */
     void add(int start, int stop) {
         byte[] b = bytes;

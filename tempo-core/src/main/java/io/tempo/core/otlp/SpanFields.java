@@ -90,6 +90,14 @@ public final class SpanFields {
         resource = -1;
     }
 
+    /** Drops all references to the request, which an idle tenant would otherwise keep alive. */
+    public void end() {
+        batch = null;
+        bytes = null;
+        attributes.end();
+        resourceAttributes.end();
+    }
+
     /**
      * Reads a span.
      *

@@ -72,6 +72,7 @@ public final class Processors implements AutoCloseable {
                 serviceGraphs.span(span);
             }
         }
+        span.end();
         registry.tidyTexts(
                 texts -> {
                     if (serviceGraphs != null) {
