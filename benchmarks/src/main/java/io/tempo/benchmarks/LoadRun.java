@@ -16,9 +16,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What {@code tempo loadgen} has sent, in a process of its own.
+ * A run of {@code tempo loadgen} in its own process.
  *
- * @param seed makes its traces other than those of another run
+ * @param seed distinguishes its traces from those of other runs
  * @param startSeconds unix seconds; all spans lie between this and {@code endSeconds}
  * @param spans how many the server has taken
  */

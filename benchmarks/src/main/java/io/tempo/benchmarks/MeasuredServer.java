@@ -23,7 +23,7 @@ final class MeasuredServer implements AutoCloseable {
     private static final long STOP_SECONDS = 600;
     private static final int LOOK_MILLIS = 10;
 
-    /** A server that uses less than this share of a processor has done what it had to. */
+    /** A server that uses less than this share of a processor is idle. */
     private static final double IDLE = 0.05;
 
     private static final int IDLE_SECONDS = 5;
@@ -66,7 +66,7 @@ final class MeasuredServer implements AutoCloseable {
                         .directory(Files.createDirectories(data(folder)).toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()));
-        // What an earlier run has left there would make the first start a later one.
+        // A start-up cache of an earlier run would speed up the first start.
         builder.environment().put("XDG_CACHE_HOME", folder.resolve("cache").toString());
         return new MeasuredServer(builder.start(), output, api);
     }

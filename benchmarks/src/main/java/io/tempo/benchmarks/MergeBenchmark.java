@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * What it costs to merge the blocks of a directory that {@link StoredBlocks} made.
+ * The cost of merging the blocks of a directory that {@link StoredBlocks} made.
  *
  * <p>{@code java -Xmx512m -cp benchmarks.jar io.tempo.benchmarks.MergeBenchmark DIRECTORY [ROUNDS
  * [BLOCKS]]} merges the first {@code BLOCKS} of them (all) in each round, and throws the result

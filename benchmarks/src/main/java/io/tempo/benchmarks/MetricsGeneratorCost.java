@@ -31,7 +31,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What span metrics and service graphs cost: CPU seconds for a million spans, and memory for the
+ * The cost of span metrics and service graphs: CPU seconds for a million spans, and memory for the
  * series. {@code SERVICES NAMES…} say how many services there are, up to 20, and how many names
  * their spans have.
  *
@@ -74,7 +74,7 @@ public final class MetricsGeneratorCost {
         }
     }
 
-    /** Counts what it is handed. */
+    /** Counts the samples. */
     private static final class Count implements SampleSink {
         private long samples;
 

@@ -154,7 +154,7 @@ final class ServerApi implements AutoCloseable {
         answer(tenant, "/api/v2/traces/" + id, "application/protobuf");
     }
 
-    /** Something that costs the server nothing. */
+    /** A request that costs the server almost nothing. */
     void echo() throws IOException, InterruptedException {
         answer(PROBE_TENANT, "/api/echo", JSON);
     }

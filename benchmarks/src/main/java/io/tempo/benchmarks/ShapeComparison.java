@@ -108,7 +108,7 @@ final class ShapeComparison {
         return server.stop() - server.readyCpuSeconds();
     }
 
-    /** What the connections have sent together. */
+    /** Totals of all connections. */
     private static final class Sent {
         final long startSeconds = Instant.now().getEpochSecond() - 900;
         final AtomicLong requests = new AtomicLong();

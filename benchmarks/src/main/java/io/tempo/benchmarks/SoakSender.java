@@ -66,7 +66,7 @@ final class SoakSender {
         }
     }
 
-    /** What a person does: list tags, search, open a trace, draw a graph. */
+    /** A user's session: list tags, search, open a trace, draw a graph. */
     private void query(String tenant) throws IOException, InterruptedException {
         long end = Instant.now().getEpochSecond() + 60;
         long start = Math.max(startSeconds, end - 600);

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Which traces of a tenant got spans in the last minute, as long as somebody opens views of it.
+ * The traces of a tenant that got spans in the last minute, recorded only while views are opened.
  * Moments are milliseconds that never go back from one call to the next. Not thread-safe.
  */
 final class ArrivalLog {
@@ -24,7 +24,7 @@ final class ArrivalLog {
     private int first;
     private int size;
 
-    /** All that came at this moment or later is here. */
+    /** The log is complete from this moment on. */
     private long completeFrom = Long.MAX_VALUE;
 
     private long watchedUntil = Long.MIN_VALUE;
@@ -40,7 +40,7 @@ final class ArrivalLog {
         this.most = most;
     }
 
-    /** Somebody looks, and may ask for what comes from now on. */
+    /** A view was opened: records arrivals for the next minute. */
     void watch(long moment) {
         if (moment > watchedUntil) {
             size = 0;
@@ -116,7 +116,7 @@ final class ArrivalLog {
         return larger;
     }
 
-    /** Tells the traces that got spans at a moment or later; all traces if that is not known. */
+    /** Matches the traces that got spans at a moment or later; all if the log is incomplete. */
     Predicate<TraceId> since(long moment) {
         if (moment < completeFrom) {
             return id -> true;

@@ -64,10 +64,10 @@ final class DiskGuard {
         } catch (IOException e) {
             String reason = FileFailure.describe(e);
             if (!unknown.getAndSet(reason).equals(reason)) {
-                log.error("spans are refused: the log's free space is unknown: {}", reason);
+                log.error("Refusing spans: cannot read the free disk space: {}", reason);
             }
             return Optional.of(
-                    "the free space for the write-ahead log cannot be found out: " + reason);
+                    "cannot read the free disk space for the write-ahead log: " + reason);
         }
         unknown.setPlain("");
         return usable - bytes >= reserve

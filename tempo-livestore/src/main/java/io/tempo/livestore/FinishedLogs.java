@@ -16,9 +16,9 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Deletes the write-ahead logs of segments that are blocks. The log of a segment that traces were
- * carried over into says so, which is needed while the segments that they came from have only their
- * logs: it stays until these are blocks too. Thread-safe.
+ * Deletes the write-ahead logs of segments that have become blocks. A log that records carried-over
+ * traces is kept until their source segments are blocks too, because a replay of those segments
+ * needs it to leave the traces out. Thread-safe.
  */
 final class FinishedLogs {
 
@@ -41,13 +41,13 @@ final class FinishedLogs {
         notReplayed.add(segment);
     }
 
-    /** It has been, and is one of its tenant's cut segments. */
+    /** A segment has been replayed and is one of its tenant's cut segments. */
     void replayed(UUID segment) {
         notReplayed.remove(segment);
     }
 
     /**
-     * Deletes a log, now or when it is needed no more.
+     * Deletes a log, now or when it is no longer needed.
      *
      * @param carriedFrom the segments that traces were carried over from
      */
@@ -64,7 +64,7 @@ final class FinishedLogs {
                     files.delete(log.path);
                     i.remove();
                 } catch (IOException e) {
-                    LOG.warn("the log of a finished block stays: {}", e.getMessage());
+                    LOG.warn("Cannot delete the write-ahead log of a finished block: {}", e.getMessage());
                 }
             }
         }

@@ -18,7 +18,7 @@ final class HeadSize {
     /** It begins with up to this part: more than it will use, as the mix of spans varies. */
     private static final double ROOM_PART = 0.72;
 
-    /** And with at most so many times what the head before it used. */
+    /** It begins with at most this multiple of the previous head's size. */
     private static final double GROWTH = 1.25;
 
     private final long maxBlockBytes;

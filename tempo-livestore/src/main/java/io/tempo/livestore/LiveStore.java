@@ -194,7 +194,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                     try {
                         task.run();
                     } catch (RuntimeException | Error e) {
-                        LOG.error("a periodic task of the live store failed", e);
+                        LOG.error("A periodic task of the live-store failed", e);
                     }
                 },
                 period.toMillis(),
@@ -208,7 +208,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     public PushResult push(TenantId tenant, SpanBatch batch) throws IngestBackpressureException {
         if (!running) {
             throw new IngestBackpressureException(
-                    "the live store is starting or stopping", RETRY_SOON);
+                    "the live-store is starting or stopping", RETRY_SOON);
         }
         if (batch.spanCount() == 0) {
             return PushResult.ALL_STORED;
@@ -250,7 +250,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         try {
             pushed.log().sync(pushed.position());
         } catch (IOException e) {
-            LOG.error("acknowledging nothing: {}", e.getMessage());
+            LOG.error("Cannot sync the write-ahead log, refusing the request: {}", e.getMessage());
             live.cut(CutReason.IMMEDIATE);
             throw new IngestBackpressureException(
                     "the disk of the write-ahead log is failing", RETRY_LATER);
@@ -342,14 +342,13 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             metrics.flushDuration.record(System.nanoTime() - start, TimeUnit.NANOSECONDS);
         } catch (IOException | RuntimeException e) {
             if (tasks.isClosed()) {
-                LOG.info("block {} is copied after the next start", id);
+                LOG.info("Block {} will be copied to object storage after the next start", id);
                 return;
             }
             metrics.failedFlushes.increment();
             Duration wait = block.retry.postpone(context.clock().instant());
             LOG.error(
-                    "block {} of tenant {} cannot be copied to object storage, trying again in"
-                            + " {} s: {}",
+                    "Cannot copy block {} of tenant {} to object storage, will retry in {} s: {}",
                     id,
                     tenant.id(),
                     wait.toSeconds(),
@@ -387,7 +386,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             try {
                 blocks.markLetGo(tenant.id(), block.blockId());
             } catch (IOException e) {
-                LOG.warn("block {} stays here: {}", block.blockId(), e.getMessage());
+                LOG.warn("Cannot release local block {}: {}", block.blockId(), e.getMessage());
                 continue;
             }
             tenant.blocks().letGo(block, now);
@@ -404,7 +403,8 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                 }
             } catch (IOException e) {
                 LOG.error(
-                        "a power cut now would lose spans of tenant {}: {}",
+                        "Cannot sync the write-ahead log of tenant {}; a power failure could"
+                                + " lose spans: {}",
                         tenant.id(),
                         e.getMessage());
                 tenant.cut(CutReason.IMMEDIATE);
@@ -525,8 +525,8 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     public void close() {
         if (!stop(Duration.ofSeconds(8))) {
             LOG.warn(
-                    "not everything is in object storage yet: a process that is started with {}"
-                            + " brings the rest there",
+                    "Some spans are not in object storage yet. Keep {}: the next start will"
+                            + " flush them",
                     settings.walPath());
         }
     }

@@ -53,11 +53,11 @@ public record LiveStoreSettings(
         requireNonNull(walPath, "walPath");
         requireNonNull(blockVersion, "blockVersion");
         if (maxBlockBytes <= 0) {
-            throw new IllegalArgumentException("max_block_bytes is more than 0: " + maxBlockBytes);
+            throw new IllegalArgumentException("max_block_bytes must be positive: " + maxBlockBytes);
         }
         if (completeBlockConcurrency <= 0) {
             throw new IllegalArgumentException(
-                    "complete_block_concurrency is more than 0: " + completeBlockConcurrency);
+                    "complete_block_concurrency must be positive: " + completeBlockConcurrency);
         }
     }
 

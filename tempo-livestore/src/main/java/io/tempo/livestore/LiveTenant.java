@@ -192,7 +192,7 @@ final class LiveTenant {
                 throw e;
             } catch (IOException e) {
                 traces.undo(batch);
-                LOG.warn("a request of tenant {} is refused: {}", id, e.getMessage());
+                LOG.warn("Refusing a request of tenant {}: {}", id, e.getMessage());
                 throw new IngestBackpressureException(
                         "the disk of the write-ahead log is full or failing", RETRY_LATER);
             }

@@ -171,7 +171,7 @@ final class LocalBlocks implements AutoCloseable {
                 delete(tenant.id(), block.blockId());
             } catch (IOException e) {
                 // The next start deletes them.
-                LOG.warn("files of block {} are left behind: {}", block.blockId(), e.getMessage());
+                LOG.warn("Cannot delete local block {}: {}", block.blockId(), e.getMessage());
             }
         }
     }

@@ -111,7 +111,7 @@ final class Recovery {
                 } catch (IOException | RuntimeException e) {
                     if (hasLog) {
                         LOG.error(
-                                "local block {} of tenant {} is damaged, and is made anew from"
+                                "Local block {} of tenant {} is damaged and will be rebuilt from"
                                         + " its log: {}",
                                 found.blockId(),
                                 tenant,
@@ -120,7 +120,7 @@ final class Recovery {
                     } else {
                         Path aside = blocks.setAside(tenant, found.blockId());
                         LOG.error(
-                                "local block {} of tenant {} is damaged, and was moved to {}: {}",
+                                "Local block {} of tenant {} is damaged and was moved to {}: {}",
                                 found.blockId(),
                                 tenant,
                                 aside,

@@ -111,7 +111,7 @@ final class Replay {
                 }
             }
             for (WalDamage damage : reader.damages()) {
-                LOG.error("write-ahead log {}", damage);
+                LOG.error("Damaged write-ahead log {}", damage);
                 metrics.walDamages.increment();
                 metrics.walDamagedBytes.increment(damage.length());
                 lossy |= !damage.atEnd();
@@ -159,7 +159,7 @@ final class Replay {
         SegmentRecord parsed = SegmentRecord.parse(record.type(), record.details());
         if (parsed == null) {
             LOG.error(
-                    "write-ahead log {}: the record at offset {} is of an unknown kind, skipped",
+                    "Write-ahead log {}: skipping a record of unknown type at offset {}",
                     path,
                     record.offset());
             metrics.walDamages.increment();
@@ -213,7 +213,7 @@ final class Replay {
             return OtlpScanner.scan(record.body());
         } catch (OtlpException e) {
             LOG.error(
-                    "write-ahead log {}: the record at offset {} is skipped: {}",
+                    "Write-ahead log {}: skipping the record at offset {}: {}",
                     path,
                     record.offset(),
                     e.getMessage());
@@ -227,6 +227,6 @@ final class Replay {
         Path kept = file.path().resolveSibling(file.path().getFileName() + ".damaged");
         Files.deleteIfExists(kept);
         Files.createLink(kept, file.path());
-        LOG.warn("the damaged log is kept as {}", kept);
+        LOG.warn("Keeping the damaged write-ahead log as {}", kept);
     }
 }

@@ -19,9 +19,9 @@ import java.util.UUID;
 record SectionLog(Section of, UUID storedBlock) implements SegmentLog, SegmentLog.Source {
 
     /**
-     * Traces that have more than one part in so many of what they may have are remembered until the
-     * section ends: a block has what the whole section adds up to. To remember all would take as
-     * much memory as their spans.
+     * Traces larger than this fraction (1/n) of the size limit are remembered until the section
+     * ends, because the block-builder applies the limit to a whole section. Remembering all traces
+     * would take as much memory as their spans.
      */
     private static final int LARGE_TRACE = 64;
 
@@ -46,7 +46,7 @@ record SectionLog(Section of, UUID storedBlock) implements SegmentLog, SegmentLo
         return this;
     }
 
-    /** Segments never reach over the end of a section. */
+    /** A segment never extends past the end of its section. */
     @Override
     public boolean takesOverFrom(SegmentLog log) {
         return equals(log);

@@ -173,7 +173,7 @@ public final class SectionStores implements AutoCloseable {
         try {
             sweep();
         } catch (RuntimeException | Error e) {
-            LOG.error("a sweep of the live store failed", e);
+            LOG.error("A sweep of the live-store failed", e);
         }
     }
 

@@ -93,18 +93,18 @@ final class SegmentCompleter {
             metrics.blocksCompleted.increment();
             metrics.completionDuration.record(System.nanoTime() - start, TimeUnit.NANOSECONDS);
             LOG.debug(
-                    "segment {} of tenant {} is a block: {}", segment.blockId, tenant.id(), block);
+                    "Completed segment {} of tenant {}: {}", segment.blockId, tenant.id(), block);
             return true;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             if (tasks.isClosed() || isClosed()) {
-                LOG.info("block {} is not made now, the store is closed", segment.blockId);
+                LOG.info("Block {} was not written because the live-store is stopping", segment.blockId);
                 return false;
             }
             metrics.failedCompletions.increment();
             Duration wait = segment.retry.postpone(context.clock().instant());
             LOG.error(
-                    "block {} of tenant {} cannot be written, trying again in {} s; its spans are"
-                            + " safe in the log: {}",
+                    "Cannot write block {} of tenant {}, will retry in {} s; its spans are safe"
+                            + " in the log: {}",
                     segment.blockId,
                     tenant.id(),
                     wait.toSeconds(),
@@ -180,7 +180,7 @@ final class SegmentCompleter {
             move(tenant, segment, chosen, logs);
         } catch (IOException e) {
             LOG.warn(
-                    "traces of block {} are not carried over to the next: {}",
+                    "Cannot move live traces from block {} to the next block: {}",
                     segment.blockId,
                     e.getMessage());
         }
@@ -204,7 +204,7 @@ final class SegmentCompleter {
                     encode(TraceEncoder.encode(columns, spans.spans(), spans.first(from), count));
             if (batch.spanCount() != count) {
                 throw new IOException(
-                        "of %d spans %d could be encoded".formatted(count, batch.spanCount()));
+                        "expected %d spans, encoded %d".formatted(count, batch.spanCount()));
             }
             Segment target = tenant.carry(segment, chosen, from, to, count, batch);
             if (target == null) {

@@ -11,16 +11,15 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Where the spans of a segment come from, and what keeps them safe until they are in a block:
- * requests, in a write-ahead log of the segment's own, or a section of the span log, from which
- * they can be read again. Appends are guarded by the tenant's lock; all else is thread-safe.
+ * The durable copy of a segment's spans until they are in a block: the segment's own write-ahead
+ * log, or a section of the span log. Appends are guarded by the tenant's lock; all else is thread-safe.
  */
 sealed interface SegmentLog permits OwnLog, SectionLog {
 
     /** Gives the heads of one tenant their logs. Thread-safe. */
     sealed interface Source permits OwnLog.Files, SectionLog {
 
-        /** The checksum that the logs want of a request; slow enough to be taken outside locks. */
+        /** A request's checksum for the log. It is slow, so compute it outside locks. */
         int checksum(SpanBatch batch);
 
         /**
@@ -34,7 +33,7 @@ sealed interface SegmentLog permits OwnLog, SectionLog {
         boolean takesOverFrom(SegmentLog log);
 
         /**
-         * Bytes from which on an idle trace is remembered.
+         * The size in bytes from which an idle trace is remembered.
          *
          * @param mostBytes that a trace may have; 0 for no limit
          */
@@ -47,7 +46,7 @@ sealed interface SegmentLog permits OwnLog, SectionLog {
     /**
      * Appends a request.
      *
-     * @param checksum what {@link Source#checksum} gave
+     * @param checksum from {@link Source#checksum}
      * @return where it ends, for {@link #sync(long)}
      * @throws IOException if it cannot be written; nothing was appended then
      */
@@ -68,11 +67,11 @@ sealed interface SegmentLog permits OwnLog, SectionLog {
     /** Returns when everything that was appended is safe from a power cut. */
     void sync() throws IOException;
 
-    /** Lets go of the file, which stays. */
+    /** Closes the file without deleting it. */
     void close() throws IOException;
 
     /**
-     * The segment is a block, or all its traces were carried over: the log is needed no more.
+     * The segment is a block, or all its traces were carried over: the log is no longer needed.
      *
      * @param carriedFrom segments that traces were carried over from, which may still need it
      */

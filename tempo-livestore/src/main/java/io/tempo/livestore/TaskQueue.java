@@ -57,7 +57,7 @@ final class TaskQueue {
         try {
             task.run();
         } catch (RuntimeException | Error e) {
-            LOG.error("a task of the live store failed", e);
+            LOG.error("A task of the live-store failed", e);
         } finally {
             done();
         }

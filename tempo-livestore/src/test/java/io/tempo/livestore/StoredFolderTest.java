@@ -32,7 +32,7 @@ class StoredFolderTest {
     void everySpanOfAnEarlierVersionIsFoundAndBecomesPartOfABlock() throws Exception {
         LiveStoreKit kit = new LiveStoreKit(directory);
         copyFolder(kit.settings.walPath());
-        // Segments stay what they are until all has been looked at.
+        // Keeps segments from becoming blocks until the assertions have run.
         kit.localFault =
                 (operation, key) -> {
                     if (operation.equals("create")) {

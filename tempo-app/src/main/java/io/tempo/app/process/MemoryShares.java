@@ -3,8 +3,8 @@ package io.tempo.app.process;
 import io.tempo.core.config.Target;
 
 /**
- * How the heap is shared out. What is left is for queries' columns, for encoding blocks, for what
- * is on its way to the span log, and for the collector to breathe.
+ * The budgets that the heap is divided into. The rest is for encoding blocks, for records on their
+ * way to the span log, and for garbage collection.
  *
  * @param requestBodyBytes bodies of requests that are being read or stored
  * @param liveColumnsBytes spans in memory that are not in a block yet

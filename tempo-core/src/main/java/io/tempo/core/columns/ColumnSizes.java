@@ -1,8 +1,8 @@
 package io.tempo.core.columns;
 
 /**
- * The lengths of the large arrays of a {@link SpanColumnsBuilder}: what they hold, or what they are
- * to have room for.
+ * The lengths of the large arrays of a {@link SpanColumnsBuilder}: their used or planned
+ * capacity.
  *
  * @param attributes of all spans together
  * @param strings distinct ones
@@ -27,7 +27,7 @@ public record ColumnSizes(int spans, int attributes, int strings, int stringByte
                 + stringBytes;
     }
 
-    /** The same proportions in about so many heap bytes; no length is below {@link #SMALL}. */
+    /** The same proportions in about {@code bytes} of heap; no length is below {@link #SMALL}. */
     public ColumnSizes scaledTo(long bytes) {
         double factor = (double) bytes / Math.max(1, memoryBytes());
         return new ColumnSizes(

@@ -4,7 +4,7 @@ import static io.tempo.core.load.LoadTemplate.OBJECTS;
 import static io.tempo.core.load.LoadTemplate.SPAN_KIND_INTERNAL;
 import static io.tempo.core.load.LoadTemplate.SPAN_KIND_SERVER;
 
-/** What a small tenant sends: a request has one whole trace of 5 to 15 spans. */
+/** The traffic of a small tenant: a request has one whole trace of 5 to 15 spans. */
 final class TrickleRequests extends RequestWriter {
 
     TrickleRequests(long seed) {

@@ -25,7 +25,7 @@ final class CatchUp {
     private final Duration maxWait;
     private final Clock clock;
     private final Instant began;
-    private volatile String missing = "it has not been given partitions yet";
+    private volatile String missing = "no partitions are assigned yet";
     private volatile double seconds;
 
     CatchUp(KafkaLiveStoreSettings settings, Clock clock, MeterRegistry registry) {
@@ -67,7 +67,7 @@ final class CatchUp {
                             && progress.end() >= 0
                             && progress.backlog() <= SMALL_BACKLOG;
             if (!small && progress.lag(clock.millis()).compareTo(targetLag) > 0) {
-                return "partition %d has %,d records to be read"
+                return "partition %d has %,d unread records"
                         .formatted(partition.number(), progress.backlog());
             }
         }

@@ -273,15 +273,15 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
             thread.problem(
                     "another process has joined as "
                             + settings.member().instance()
-                            + ": each needs a live_store.ring.instance_id of its own; this one"
-                            + " reads no more while that one does");
+                            + "; each needs its own live_store.ring.instance_id. Reading is"
+                            + " paused until the other process leaves");
             boolean taken = true;
             while (taken && !thread.isStopping()) {
                 thread.pause();
                 try {
                     taken = watch.isNameTaken();
                 } catch (KafkaException e) {
-                    LOG.debug("who is a member is not known", e);
+                    LOG.debug("Cannot list the group's members", e);
                 }
             }
             return true;
@@ -297,7 +297,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
             Thread.currentThread().interrupt();
         } catch (RuntimeException | Error e) {
             if (!thread.isStopping()) {
-                LOG.warn("how far the span log is, is not known: {}", e.toString());
+                LOG.warn("Cannot fetch the offsets of the span log: {}", e.toString());
             }
         }
     }

@@ -103,8 +103,8 @@ final class LogConsumer implements SpanLogListener {
 
     private static void warn(TopicPartition partition, long offset) {
         LOG.warn(
-                "{} has no offset {} (any more): the retention of the topic is too short, or"
-                        + " records were lost; the partition is read anew",
+                "{} has no offset {}: the topic's retention is too short, or records were lost."
+                        + " Reading the partition again",
                 partition,
                 offset);
     }
@@ -160,12 +160,12 @@ final class LogConsumer implements SpanLogListener {
                             window,
                             watch.blocksNow(which.partition()));
         } catch (RetriableException e) {
-            LOG.debug("the start of {} is not found yet", which, e);
+            LOG.debug("Cannot find the start offset of {} yet", which, e);
             partition.questions().failed();
             return;
         }
         partition.questions().succeeded();
-        LOG.info("{} is read from offset {}", which, start.offset());
+        LOG.info("Reading {} from offset {}", which, start.offset());
         partition.start(start);
         reader.read(partition.log(), new OffsetAndMetadata(start.offset()));
     }
@@ -188,7 +188,7 @@ final class LogConsumer implements SpanLogListener {
             partition.questions().succeeded();
         } catch (RetriableException e) {
             partition.questions().failed();
-            LOG.debug("the sections of {} are not known yet", partition.log().topicPartition(), e);
+            LOG.debug("Cannot find the sections of {} yet", partition.log().topicPartition(), e);
         }
     }
 }

@@ -60,7 +60,7 @@ final class LogWatch {
         for (MemberDescription member : admin.members(settings.group())) {
             if (isOurs(member) && !member.clientId().equals(settings.member().clientId())) {
                 LOG.info(
-                        "{} was {} before, and joins its group anew",
+                        "{} replaces its earlier group member {}",
                         settings.member().clientId(),
                         member.clientId());
                 admin.removeMember(settings.group(), settings.member().instance());
@@ -89,7 +89,7 @@ final class LogWatch {
                     byNumber.keySet(),
                     (partition, end) -> byNumber.get(partition).progress().ended(end, asked));
         } catch (KafkaException e) {
-            LOG.debug("where partitions end is not known", e);
+            LOG.debug("Cannot fetch the end offsets of partitions", e);
         }
     }
 
@@ -102,13 +102,13 @@ final class LogWatch {
         try {
             begins.putAll(admin.beginnings(numbers));
         } catch (KafkaException e) {
-            LOG.debug("where partitions begin is not known", e);
+            LOG.debug("Cannot fetch the start offsets of partitions", e);
         }
         askInBlocks();
         try {
             admin.askTopic();
         } catch (KafkaException e) {
-            LOG.debug("whether the topic is still the same is not known", e);
+            LOG.debug("Cannot check whether the topic was recreated", e);
         }
     }
 
@@ -120,16 +120,16 @@ final class LogWatch {
             forbidden = null;
             return true;
         } catch (GroupAuthorizationException e) {
-            forbid("what is in blocks may not be asked: DESCRIBE is missing on group " + group);
+            forbid("cannot read the block-builders' offsets: DESCRIBE is missing on group " + group);
         } catch (KafkaException e) {
-            LOG.debug("Kafka does not tell how far block-builders are", e);
+            LOG.debug("Cannot fetch the block-builders' offsets", e);
         }
         return false;
     }
 
     private void forbid(String what) {
         if (forbidden == null) {
-            LOG.warn("{}; no partition is read before it is there, and nothing let go", what);
+            LOG.warn("Not starting partitions or releasing sections: {}", what);
         }
         forbidden = what;
     }

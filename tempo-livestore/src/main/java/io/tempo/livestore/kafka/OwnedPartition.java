@@ -113,7 +113,7 @@ final class OwnedPartition implements AutoCloseable {
         synchronized (this) {
             if (failure != null) {
                 throw new IllegalStateException(
-                        log.topicPartition() + " cannot be read on: " + failure, failure);
+                        log.topicPartition() + " cannot be read further: " + failure, failure);
             }
             boolean waits = clock.instant().isBefore(waitUntil);
             if (taking || waits || closed || follower == null || log.isEmpty()) {
@@ -211,7 +211,7 @@ final class OwnedPartition implements AutoCloseable {
                 refusedOffset = record.offset();
                 return false;
             }
-            unreadable.damaged(record, "its spans are not taken: " + e);
+            unreadable.damaged(record, "cannot store its spans: " + e);
             return true;
         }
     }

@@ -51,7 +51,7 @@ public final class WalReader implements AutoCloseable {
         } else {
             created = Files.getLastModifiedTime(path).toInstant();
             // A record may be first where exactly the header is missing.
-            skipDamage(0, nextHead(0), "no header of this block's log");
+            skipDamage(0, nextHead(0), "missing or invalid file header");
         }
     }
 
@@ -76,11 +76,11 @@ public final class WalReader implements AutoCloseable {
             long at = position;
             Head head = head(at);
             if (head == null) {
-                skipDamage(at, "no record begins here");
+                skipDamage(at, "invalid record header");
                 continue;
             }
             if (at + head.bytes() > size) {
-                skipDamage(at, "the record ends after the file does");
+                skipDamage(at, "truncated record");
                 continue;
             }
             long bodyAt = at + WalFormat.RECORD_HEAD_BYTES + head.detailsLength;
@@ -90,7 +90,7 @@ public final class WalReader implements AutoCloseable {
                 body = read(bodyAt, head.bodyLength);
                 if (WalFormat.crc(body, 0, body.length) != head.bodyCrc) {
                     // Not to where the record would end: bytes may be missing, and others follow.
-                    skipDamage(at, "the body of the record does not have its checksum");
+                    skipDamage(at, "checksum mismatch in the record body");
                     continue;
                 }
             }

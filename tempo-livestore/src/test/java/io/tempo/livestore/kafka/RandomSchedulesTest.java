@@ -62,7 +62,7 @@ class RandomSchedulesTest {
     private static final int SCHEDULES = Integer.getInteger("schedules", 30);
     private static final int PARTITIONS = 4;
 
-    /** What has failed is tried again after ten seconds at the latest. */
+    /** Failed calls are retried within ten seconds. */
     private static final Duration ENOUGH_CALM = Duration.ofMinutes(1);
 
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
@@ -70,7 +70,7 @@ class RandomSchedulesTest {
 
     @TempDir private Path directory;
 
-    /** Crashes and rebalances are told, thousands of them. */
+    /** Thousands of crashes and rebalances would be logged. */
     @BeforeAll
     static void beSilent() {
         if (Long.getLong("schedule.seed") == null) {
@@ -213,7 +213,7 @@ class RandomSchedulesTest {
             }
         }
 
-        /** What it has is gone with it. */
+        /** Its data is lost with it. */
         void end() {
             reader = null;
             partitions.values().forEach(OwnedPartition::close);
