@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * Resource usage of a process and its descendants. Processes that have already ended do not
- * count. Linux only: it reads {@code /proc}.
+ * Resource usage of a process and its descendants. Processes that have already ended do not count.
+ * Linux only: it reads {@code /proc}.
  */
 final class ProcessCost {
 

@@ -1,10 +1,10 @@
 package io.tempo.benchmarks;
 
-import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceResponse;
-import io.tempo.core.load.LoadRequest;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+
+import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceResponse;
+import io.tempo.core.load.LoadRequest;
 
 import java.io.IOException;
 import java.net.URI;
@@ -142,7 +142,10 @@ final class ServerApi implements AutoCloseable {
 
     void metrics(String query, long startSeconds, long endSeconds)
             throws IOException, InterruptedException {
-        answer(PROBE_TENANT, "/api/metrics/query_range?" + question(query, startSeconds, endSeconds), JSON);
+        answer(
+                PROBE_TENANT,
+                "/api/metrics/query_range?" + question(query, startSeconds, endSeconds),
+                JSON);
     }
 
     /** Gets a trace as Grafana does; fails if there is none. */

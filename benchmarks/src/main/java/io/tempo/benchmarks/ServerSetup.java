@@ -21,42 +21,44 @@ import java.util.stream.Stream;
  */
 record ServerSetup(List<String> command, Path folder, ServerApi api) implements AutoCloseable {
 
-    private static final String YAML =
-            """
-            multitenancy_enabled: true
-            server:
-              http_listen_address: 127.0.0.1
-              http_listen_port: %d
-              grpc_listen_address: 127.0.0.1
-              grpc_listen_port: %d
-            distributor:
-              max_attribute_bytes: 0
-              receivers:
-                otlp:
-                  protocols:
-                    http:
-                      endpoint: 127.0.0.1:%d
-            live_store:
-              wal:
-                path: live
-            storage:
-              trace:
-                backend: local
-                local:
-                  path: blocks
-            query_frontend:
-              query_end_cutoff: 0s
-            overrides:
-              defaults:
-                ingestion:
-                  rate_limit_bytes: 1000000000
-                  burst_size_bytes: 1000000000
-                  max_traces_per_user: 0
-                global:
-                  max_bytes_per_trace: 0
-                metrics_generator:
-                  processors: [span-metrics, service-graphs]
-            """;
+    private static String yaml(int httpPort, int grpcPort, int otlpPort) {
+        return """
+        multitenancy_enabled: true
+        server:
+          http_listen_address: 127.0.0.1
+          http_listen_port: %d
+          grpc_listen_address: 127.0.0.1
+          grpc_listen_port: %d
+        distributor:
+          max_attribute_bytes: 0
+          receivers:
+            otlp:
+              protocols:
+                http:
+                  endpoint: 127.0.0.1:%d
+        live_store:
+          wal:
+            path: live
+        storage:
+          trace:
+            backend: local
+            local:
+              path: blocks
+        query_frontend:
+          query_end_cutoff: 0s
+        overrides:
+          defaults:
+            ingestion:
+              rate_limit_bytes: 1000000000
+              burst_size_bytes: 1000000000
+              max_traces_per_user: 0
+            global:
+              max_bytes_per_trace: 0
+            metrics_generator:
+              processors: [span-metrics, service-graphs]
+        """
+                .formatted(httpPort, grpcPort, otlpPort);
+    }
 
     /**
      * Writes the configuration into a folder.
@@ -71,8 +73,7 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
                 ServerSocket grpc = freePort();
                 ServerSocket otlp = freePort()) {
             Files.writeString(
-                    yaml,
-                    YAML.formatted(http.getLocalPort(), grpc.getLocalPort(), otlp.getLocalPort()));
+                    yaml, yaml(http.getLocalPort(), grpc.getLocalPort(), otlp.getLocalPort()));
             return new ServerSetup(command, folder, new ServerApi(uri(http), uri(otlp)));
         }
     }

@@ -130,7 +130,8 @@ final class ShapeComparison {
                                 new LoadRequest(source, number, tenant, shape.isCompressed());
                         sent.bytes.addAndGet(request.encodedBytes());
                         sent.spansByTenant.merge(tenant, (long) request.spans(), Long::sum);
-                        double part = (double) sent.spans.getAndAdd(request.spans()) / shape.spans();
+                        double part =
+                                (double) sent.spans.getAndAdd(request.spans()) / shape.spans();
                         long due = begin + (long) (part * SECONDS * 1e9);
                         TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
                         for (ServerApi server : number % 2 == 0 ? servers : servers.reversed()) {

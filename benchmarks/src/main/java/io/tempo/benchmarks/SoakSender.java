@@ -71,7 +71,8 @@ final class SoakSender {
         long end = Instant.now().getEpochSecond() + 60;
         long start = Math.max(startSeconds, end - 600);
         api.query(tenant, "/api/v2/search/tags", "", start, end);
-        api.query(tenant, "/api/search", "{ name =~ \".*orders.*\" && status = error }", start, end);
+        api.query(
+                tenant, "/api/search", "{ name =~ \".*orders.*\" && status = error }", start, end);
         JsonNode found = api.query(tenant, "/api/search", "{ duration > 1ms }", start, end);
         if (found.path("traces").isEmpty()) {
             throw new IOException("a search of " + tenant + " found no trace");

@@ -64,7 +64,9 @@ final class FinishedLogs {
                     files.delete(log.path);
                     i.remove();
                 } catch (IOException e) {
-                    LOG.warn("Cannot delete the write-ahead log of a finished block: {}", e.getMessage());
+                    LOG.warn(
+                            "Cannot delete the write-ahead log of a finished block: {}",
+                            e.getMessage());
                 }
             }
         }

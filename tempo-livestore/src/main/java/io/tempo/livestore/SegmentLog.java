@@ -12,7 +12,8 @@ import java.util.UUID;
 
 /**
  * The durable copy of a segment's spans until they are in a block: the segment's own write-ahead
- * log, or a section of the span log. Appends are guarded by the tenant's lock; all else is thread-safe.
+ * log, or a section of the span log. Appends are guarded by the tenant's lock; all else is
+ * thread-safe.
  */
 sealed interface SegmentLog permits OwnLog, SectionLog {
 

@@ -4,8 +4,8 @@ import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.model.ValueType;
 
 /**
- * The attributes of some owners in memory, sorted by key. With it, reading all keys costs time
- * and memory in proportion to the attributes, not to keys times owners. Immutable.
+ * The attributes of some owners in memory, sorted by key. With it, reading all keys costs time and
+ * memory in proportion to the attributes, not to keys times owners. Immutable.
  */
 final class AttributeIndex {
 

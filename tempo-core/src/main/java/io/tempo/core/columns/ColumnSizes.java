@@ -1,8 +1,7 @@
 package io.tempo.core.columns;
 
 /**
- * The lengths of the large arrays of a {@link SpanColumnsBuilder}: their used or planned
- * capacity.
+ * The lengths of the large arrays of a {@link SpanColumnsBuilder}: their used or planned capacity.
  *
  * @param attributes of all spans together
  * @param strings distinct ones
