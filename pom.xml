@@ -13,7 +13,6 @@
     <module>test-servers/s3proxy</module>
     <module>test-servers/kafka</module>
     <module>tempo-core</module>
-    <module>core-tests</module>
     <module>tempo-distributor</module>
     <module>tempo-livestore</module>
     <module>tempo-blockbuilder</module>
@@ -69,13 +68,10 @@
     <version.duckdb>1.5.0.0</version.duckdb>
     <version.hardwood>1.0.0.Final</version.hardwood>
     <version.snappy>1.1.10.8</version.snappy>
-    <tempo.test.parallelism>4</tempo.test.parallelism>
-    <!-- Without the optimizing compiler, which costs short tests more than it gives; with room for what tests allocate, classes and code; and without
-         the verification of bytecode, which comes from our own compiler. -->
-    <tempo.test.jvmArgs>-Xms1500m -Xmx1500m -Xmn500m -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tempo.test.jvmArgs>
+    <tempo.test.parallelism>2</tempo.test.parallelism>
+    <!-- The optimizing compiler costs short tests more than it saves. integration-tests runs with it, like a server. -->
+    <tempo.test.jvmArgs>-Xmx1500m -Xmn500m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</tempo.test.jvmArgs>
     <tempo.test.classes>concurrent</tempo.test.classes>
-    <!-- The module that runs this one's tests where both are built; see tests-elsewhere below. -->
-    <tempo.test.runner>none</tempo.test.runner>
   </properties>
 
   <dependencyManagement>
@@ -217,7 +213,6 @@
         <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
         <plugin><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
         <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.9.0</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.6.0</version></plugin>
         <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.5.1</version></plugin>
         <plugin>
           <groupId>org.xolstice.maven.plugins</groupId>
@@ -264,26 +259,6 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <executions>
-          <!-- A JVM for each module would load and compile the same libraries again, for ten seconds each. So a module leaves its tests to its
-               runner if that is among the modules of the build, and else runs them itself. The property becomes "true" or empty. Surefire
-               reads it in place of maven.test.skip, which therefore counts here. -->
-          <execution>
-            <id>tests-elsewhere</id>
-            <phase>process-test-classes</phase>
-            <goals><goal>regex-property</goal></goals>
-            <configuration>
-              <name>tempo.test.elsewhere</name>
-              <value>true ${session.projects} skip=${maven.test.skip}</value>
-              <regex>^(true) .*(io\.tempo:${tempo.test.runner}:|skip=true).*|.+</regex>
-              <replacement>$1</replacement>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
@@ -296,8 +271,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <skip>${tempo.test.elsewhere}</skip>
-          <argLine>${tempo.test.jvmArgs}</argLine>
+          <argLine>${tempo.test.jvmArgs} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
           <trimStackTrace>false</trimStackTrace>
           <!-- Each report would repeat the class path. -->
           <enablePropertiesElement>false</enablePropertiesElement>

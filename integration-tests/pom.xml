@@ -14,7 +14,9 @@
 
   <properties>
     <!-- Many of these tests wait for other processes. -->
-    <tempo.test.parallelism>6</tempo.test.parallelism>
+    <tempo.test.parallelism>4</tempo.test.parallelism>
+    <!-- The collector and the compilers of a server; the heap is larger because several servers share it. -->
+    <tempo.test.jvmArgs>-Xmx2g -XX:+UseParallelGC</tempo.test.jvmArgs>
   </properties>
 
   <dependencies>
@@ -47,20 +49,6 @@
         <configuration>
           <!-- There are no classes besides the tests. -->
           <compilerArgs combine.children="append"><arg>-Xlint:-path</arg></compilerArgs>
-        </configuration>
-      </plugin>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <dependenciesToScan>
-            <dependency>io.tempo:tempo-distributor:test-jar</dependency>
-            <dependency>io.tempo:tempo-livestore:test-jar</dependency>
-            <dependency>io.tempo:tempo-blockbuilder:test-jar</dependency>
-            <dependency>io.tempo:tempo-querier:test-jar</dependency>
-            <dependency>io.tempo:tempo-metricsgen:test-jar</dependency>
-            <dependency>io.tempo:tempo-backend:test-jar</dependency>
-            <dependency>io.tempo:tempo-app:test-jar</dependency>
-          </dependenciesToScan>
         </configuration>
       </plugin>
     </plugins>

@@ -127,7 +127,12 @@
                     <exclude>META-INF/versions/*/module-info.class</exclude>
                     <exclude>META-INF/MANIFEST.MF</exclude>
                     <!-- These names occur in many libraries. META-INF/third-party has a copy of each. -->
-                    <exclude>%regex[(?i)(META-INF/)?(LICENSE|NOTICE|DEPENDENCIES)(\.txt|\.md)?]</exclude>
+                    <exclude>LICENSE*</exclude>
+                    <exclude>NOTICE*</exclude>
+                    <exclude>META-INF/*LICENSE*</exclude>
+                    <exclude>META-INF/NOTICE*</exclude>
+                    <exclude>META-INF/DEPENDENCIES</exclude>
+                    <!-- Each part of Netty has one; pom.properties gives the same versions. -->
                     <exclude>META-INF/io.netty.versions.properties</exclude>
                   </excludes>
                 </filter>

@@ -8,10 +8,6 @@
   </parent>
   <artifactId>tempo-backend</artifactId>
 
-  <properties>
-    <tempo.test.runner>integration-tests</tempo.test.runner>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><type>test-jar</type><scope>test</scope></dependency>

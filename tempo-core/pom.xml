@@ -8,10 +8,6 @@
   </parent>
   <artifactId>tempo-core</artifactId>
 
-  <properties>
-    <tempo.test.runner>core-tests</tempo.test.runner>
-  </properties>
-
   <dependencies>
     <dependency><groupId>com.linecorp.armeria</groupId><artifactId>armeria</artifactId></dependency>
     <dependency><groupId>com.linecorp.armeria</groupId><artifactId>armeria-grpc</artifactId></dependency>

@@ -8,10 +8,6 @@
   </parent>
   <artifactId>tempo-distributor</artifactId>
 
-  <properties>
-    <tempo.test.runner>integration-tests</tempo.test.runner>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId></dependency>
     <dependency><groupId>org.apache.thrift</groupId><artifactId>libthrift</artifactId></dependency>

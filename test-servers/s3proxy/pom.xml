@@ -28,13 +28,6 @@
             <goals><goal>build-classpath</goal></goals>
             <configuration><outputFile>${project.build.directory}/classpath</outputFile></configuration>
           </execution>
-          <!-- For the container image's training run. -->
-          <execution>
-            <id>copy-jars</id>
-            <phase>package</phase>
-            <goals><goal>copy-dependencies</goal></goals>
-            <configuration><outputDirectory>${project.build.directory}/lib</outputDirectory></configuration>
-          </execution>
         </executions>
       </plugin>
     </plugins>
