@@ -21,6 +21,7 @@
     <module>tempo-backend</module>
     <module>tempo-ui</module>
     <module>tempo-app</module>
+    <module>tempo-junit</module>
     <module>integration-tests</module>
     <module>browser-tests</module>
     <module>benchmarks</module>

@@ -1,0 +1,170 @@
+package io.tempo.junit;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The embedded {@code tempo.jar} in a child process, on free ports and in a temporary folder. */
+final class ChildServer {
+
+    private static final long START_SECONDS = 120;
+
+    /** The lines that the server prints once it is ready. */
+    private static final Pattern ADDRESSES =
+            Pattern.compile(
+                    "look at traces +(\\S+).*?send spans to +(\\S+) \\(OTLP/HTTP\\) or (\\S+)"
+                        + " \\(OTLP/gRPC\\)",
+                    Pattern.DOTALL);
+
+    private static Connection shared;
+    private static String failure;
+
+    private final Path folder;
+    private final Process process;
+
+    /**
+     * Starts the process.
+     *
+     * @param jar null for the embedded one
+     * @param keep whether the server outlives this JVM
+     */
+    ChildServer(String jar, boolean keep) throws IOException {
+        folder = Files.createTempDirectory("tempo-junit");
+        List<String> command = new ArrayList<>();
+        // The jar's launcher finds a Java 25, or says that there is none.
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.add("-XX:TieredStopAtLevel=1");
+        command.add("-Djava.io.tmpdir=" + folder);
+        if (!keep) {
+            // Also if this JVM is killed and runs no shutdown hook.
+            command.add("-Dtempo.launcher.pid=" + ProcessHandle.current().pid());
+        }
+        command.addAll(
+                List.of(
+                        "-jar",
+                        (jar == null ? unpack() : Path.of(jar).toAbsolutePath()).toString(),
+                        "-server.http-listen-port=0",
+                        "-server.grpc-listen-port=0",
+                        "-distributor.receivers.otlp.http.endpoint=localhost:"
+                                + System.getProperty("tempo.otlp.http.port", "0"),
+                        "-distributor.receivers.otlp.grpc.endpoint=localhost:"
+                                + System.getProperty("tempo.otlp.grpc.port", "0")));
+        ProcessBuilder builder =
+                new ProcessBuilder(command)
+                        .directory(folder.toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(log().toFile());
+        // These may attach an agent, which would trace Tempo into itself.
+        List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
+                .forEach(builder.environment()::remove);
+        process = builder.start();
+    }
+
+    /**
+     * The server of this JVM, started on first use. A failed start is not repeated.
+     *
+     * @throws IllegalStateException with the server's output if it does not start
+     */
+    static synchronized Connection shared() {
+        if (shared == null && failure == null) {
+            try {
+                shared = start(Boolean.getBoolean("tempo.keep"));
+            } catch (IOException e) {
+                failure = "Tempo did not start: " + e;
+            } catch (IllegalStateException e) {
+                failure = e.getMessage();
+            }
+        }
+        if (failure != null) {
+            throw new IllegalStateException(failure);
+        }
+        return shared;
+    }
+
+    private static Connection start(boolean keep) throws IOException {
+        ChildServer server = new ChildServer(System.getProperty("tempo.jar"), keep);
+        if (!keep) {
+            Runtime.getRuntime().addShutdownHook(new Thread(server::stop, "stop-tempo"));
+        }
+        Connection connection = server.awaitReady();
+        if (keep) {
+            System.out.printf(
+                    "tempo: the UI is at %s and stays up after the tests. To end it, stop process"
+                        + " %d and delete %s%n",
+                    connection.api(), server.process.pid(), server.folder);
+        }
+        return connection;
+    }
+
+    private Path unpack() throws IOException {
+        Path jar = folder.resolve("tempo.jar");
+        try (InputStream embedded = ChildServer.class.getResourceAsStream("tempo.jar")) {
+            if (embedded == null) {
+                Files.delete(folder);
+                throw new IllegalStateException(
+                        "this build of tempo-junit has no server: name one with -Dtempo.jar=PATH");
+            }
+            Files.copy(embedded, jar);
+        }
+        return jar;
+    }
+
+    /** Waits for the server's addresses, and stops it if they do not come. */
+    Connection awaitReady() throws IOException {
+        long began = System.nanoTime();
+        try {
+            while (!process.waitFor(50, TimeUnit.MILLISECONDS)
+                    && System.nanoTime() - began < TimeUnit.SECONDS.toNanos(START_SECONDS)) {
+                Matcher addresses = ADDRESSES.matcher(output());
+                if (addresses.find()) {
+                    return new Connection(
+                            URI.create(addresses.group(1)),
+                            URI.create(addresses.group(2)),
+                            URI.create("http://" + addresses.group(3)));
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        String problem = process.isAlive() ? "was not ready in time" : "did not start";
+        String output = output().strip();
+        stop();
+        throw new IllegalStateException("Tempo " + problem + ": " + output);
+    }
+
+    /**
+     * Kills the launcher and the server, whose data is of no further use, and deletes the folder.
+     */
+    void stop() {
+        // The launcher reaps the server and exits. Without a parent the server could stay a zombie.
+        List<ProcessHandle> servers = process.descendants().toList();
+        (servers.isEmpty() ? List.of(process.toHandle()) : servers)
+                .forEach(ProcessHandle::destroyForcibly);
+        process.onExit().join();
+        try (Stream<Path> files = Files.walk(folder)) {
+            files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
+        } catch (IOException | UncheckedIOException gone) {
+            // It was deleted after a failed start.
+        }
+    }
+
+    private Path log() {
+        return folder.resolve("tempo.log");
+    }
+
+    private String output() throws IOException {
+        return new String(Files.readAllBytes(log()), StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,168 @@
+package io.tempo.junit;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** The addresses of a Tempo, and a client of its query API. Thread-safe. */
+final class Connection {
+
+    /** Searches cover spans whose times are at most this far from now. */
+    private static final Duration WINDOW = Duration.ofHours(1);
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final int MAX_TRACES = 100_000;
+
+    /** The ids of a trace's spans, as of the time when a search counted so many. */
+    private record Seen(long count, Set<String> spanIds) {}
+
+    private final URI api;
+    private final URI otlpHttp;
+    private final URI otlpGrpc;
+    private final HttpClient client =
+            HttpClient.newBuilder()
+                    .version(HttpClient.Version.HTTP_1_1)
+                    .connectTimeout(TIMEOUT)
+                    .build();
+
+    /** Guarded by this. */
+    private final Map<String, Seen> seen = new HashMap<>();
+
+    Connection(URI api, URI otlpHttp, URI otlpGrpc) {
+        this.api = base(api);
+        this.otlpHttp = base(otlpHttp);
+        this.otlpGrpc = base(otlpGrpc);
+    }
+
+    /** Without a last slash or the path of OTLP. */
+    private static URI base(URI uri) {
+        if (uri.getHost() == null || !String.valueOf(uri.getScheme()).matches("https?")) {
+            throw new IllegalArgumentException(
+                    "expected an address like http://localhost:3200, found " + uri);
+        }
+        return URI.create(uri.toString().replaceFirst("(/v1/traces)?/?$", ""));
+    }
+
+    URI api() {
+        return api;
+    }
+
+    URI otlpHttp() {
+        return otlpHttp;
+    }
+
+    URI otlpGrpc() {
+        return otlpGrpc;
+    }
+
+    /**
+     * The traces that match, newest first: for each id, the number of spans in the whole trace.
+     *
+     * @throws IllegalArgumentException if Tempo rejects the query
+     */
+    Map<String, Long> search(String query) {
+        Instant now = Instant.now();
+        String path =
+                "/api/search?spss=1&limit="
+                        + MAX_TRACES
+                        + "&start="
+                        + now.minus(WINDOW).getEpochSecond()
+                        + "&end="
+                        + now.plus(WINDOW).getEpochSecond()
+                        + "&q="
+                        + URLEncoder.encode(query, StandardCharsets.UTF_8);
+        List<Json> found = get(path).get("traces").items();
+        if (found.size() >= MAX_TRACES) {
+            throw new IllegalStateException(
+                    "%s has %d or more recent traces: use a Tempo that only tests send to"
+                            .formatted(api, MAX_TRACES));
+        }
+        Map<String, Long> traces = new LinkedHashMap<>();
+        for (Json trace : found) {
+            String id = trace.get("traceID").text();
+            long spans =
+                    trace.get("serviceStats").fields().stream()
+                            .mapToLong(service -> service.get("spanCount").number())
+                            .sum();
+            traces.put("0".repeat(32 - id.length()) + id, spans);
+        }
+        return traces;
+    }
+
+    /** All spans of a trace, ordered by their start. */
+    List<Span> spans(String traceId) {
+        return OtlpSpans.of(get("/api/v2/traces/" + traceId).get("trace"));
+    }
+
+    /**
+     * The ids of all recent spans by trace id. Reads only the traces that have grown since the last
+     * call.
+     */
+    synchronized Map<String, Set<String>> spanIds() {
+        Map<String, Set<String>> ids = new HashMap<>();
+        search("{ }")
+                .forEach(
+                        (traceId, count) -> {
+                            Seen trace = seen.get(traceId);
+                            if (trace == null || trace.count() != count) {
+                                trace =
+                                        new Seen(
+                                                count,
+                                                spans(traceId).stream()
+                                                        .map(Span::id)
+                                                        .collect(Collectors.toSet()));
+                                seen.put(traceId, trace);
+                            }
+                            ids.put(traceId, trace.spanIds());
+                        });
+        seen.keySet().retainAll(ids.keySet());
+        return ids;
+    }
+
+    private Json get(String path) {
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create(api + path))
+                        .header("Accept", "application/json")
+                        .timeout(TIMEOUT)
+                        .build();
+        HttpResponse<String> response;
+        try {
+            response = client.send(request, HttpResponse.BodyHandlers.ofString());
+        } catch (IOException e) {
+            throw new UncheckedIOException("Tempo at " + api + " is unreachable: " + e, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while waiting for Tempo", e);
+        }
+        if (response.statusCode() == 400) {
+            throw new IllegalArgumentException(response.body().strip());
+        }
+        if (response.statusCode() != 200) {
+            throw new IllegalStateException(
+                    "Tempo at %s answered %d: %s"
+                            .formatted(api, response.statusCode(), response.body().strip()));
+        }
+        Json answer = Json.parse(response.body());
+        Optional<String> missing = response.headers().firstValue("x-tempo-partial");
+        if (missing.isPresent() || answer.get("status").text().equals("PARTIAL")) {
+            throw new IllegalStateException(
+                    "Tempo's answer is incomplete: "
+                            + missing.orElse(answer.get("message").text()));
+        }
+        return answer;
+    }
+}
