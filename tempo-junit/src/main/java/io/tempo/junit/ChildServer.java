@@ -25,7 +25,7 @@ final class ChildServer {
     private static final Pattern ADDRESSES =
             Pattern.compile(
                     "look at traces +(\\S+).*?send spans to +(\\S+) \\(OTLP/HTTP\\) or (\\S+)"
-                        + " \\(OTLP/gRPC\\)",
+                            + " \\(OTLP/gRPC\\)",
                     Pattern.DOTALL);
 
     private static Connection shared;
@@ -102,7 +102,7 @@ final class ChildServer {
         if (keep) {
             System.out.printf(
                     "tempo: the UI is at %s and stays up after the tests. To end it, stop process"
-                        + " %d and delete %s%n",
+                            + " %d and delete %s%n",
                     connection.api(), server.process.pid(), server.folder);
         }
         return connection;

@@ -14,7 +14,7 @@ final class Diagnosis {
         List<String> all = scope.search("{ }");
         if (all.isEmpty()) {
             return "No spans arrived during this test. Check that the exporter sends to this"
-                       + " Tempo.";
+                    + " Tempo.";
         }
         StringBuilder text = new StringBuilder(traces(all.size()) + " arrived during this test.\n");
         Map<String, Integer> met = new HashMap<>();

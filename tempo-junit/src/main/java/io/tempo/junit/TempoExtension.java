@@ -127,7 +127,7 @@ public final class TempoExtension implements BeforeAllCallback, BeforeEachCallba
         if (current == null) {
             throw new IllegalStateException(
                     "the extension is not registered: annotate the field with"
-                        + " @RegisterExtension");
+                            + " @RegisterExtension");
         }
         return current;
     }

@@ -11,7 +11,7 @@ final class QueryTextTest {
         assertThat(
                         QueryText.conditions(
                                 "{name=\"a\\\" && }\" && (.b || .c)} >> { .d = `}` } | by(.\"{\")"
-                                    + " && {}"))
+                                        + " && {}"))
                 .containsExactly(
                         "{ name=\"a\\\" && }\" }",
                         "{ (.b || .c) }",
