@@ -1,8 +1,17 @@
 package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import com.linecorp.armeria.client.grpc.GrpcClients;
 
 import io.tempo.core.model.TraceId;
+import io.tempo.core.tempopb.BackendSchedulerGrpc;
+import io.tempo.core.tempopb.SubmitRedactionRequest;
+import io.tempo.core.tempopb.SubmitRedactionResponse;
+import io.tempo.core.tempopb.TraceQLSelector;
+import io.tempo.core.testing.Eventually;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -11,11 +20,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** {@code tempo redact} and the API behind it, with a process that has just received spans. */
 class RedactCommandTest {
@@ -62,11 +75,59 @@ class RedactCommandTest {
             assertThat(tempo.get("/api/traces/" + third).statusCode()).isEqualTo(200);
             assertThat(client.search("{}").path("traces")).hasSize(before - 2);
 
-            outcome = redact("{ trace:id = \"" + third + "\" }", "--dry-run", "--wait");
-            assertThat(outcome.out()).contains("counted (1 found)");
+            Eventually.passes(
+                    "the live-store has deleted its own copies",
+                    () -> {
+                        try (Stream<Path> files = Files.walk(folder.resolve("live"))) {
+                            assertThat(files.map(Path::toString))
+                                    .noneMatch(f -> f.endsWith(".parquet") || f.endsWith(".wal"));
+                        } catch (UncheckedIOException e) {
+                            throw new AssertionError("a folder was deleted during the walk", e);
+                        }
+                    });
+
+            outcome = redact("{ trace:id = \"" + third + "\" }", "--dry-run");
+            assertThat(outcome.out().lines())
+                    .singleElement()
+                    .asString()
+                    .endsWith("counted (1 found)");
             assertThat(tempo.get("/api/traces/" + third).statusCode()).isEqualTo(200);
             assertThat(redact().out().lines()).hasSize(2);
+
+            SubmitRedactionResponse submitted =
+                    submit(request -> request.addTraceIds(ByteString.fromHex(third)));
+            assertThat(submitted.getJobsCreated()).isPositive();
+            Eventually.passes(
+                    "the redaction of tempo-cli is carried out",
+                    () ->
+                            assertThat(
+                                            tempo.get("/api/redactions/" + submitted.getBatchId())
+                                                    .body())
+                                    .contains("\"deleting\""));
+            assertThat(tempo.get("/api/traces/" + third).statusCode()).isEqualTo(404);
         }
+    }
+
+    private static SubmitRedactionResponse submit(
+            UnaryOperator<SubmitRedactionRequest.Builder> request) {
+        return GrpcClients.newClient(
+                        "gproto+http://localhost:" + tempo.grpcPort() + "/",
+                        BackendSchedulerGrpc.BackendSchedulerBlockingStub.class)
+                .submitRedaction(request.apply(SubmitRedactionRequest.newBuilder()).build());
+    }
+
+    @Test
+    void aWrongGrpcRequestIsRefused() {
+        ByteString id = ByteString.fromHex("01");
+        assertThatThrownBy(() -> submit(request -> request))
+                .hasMessageContainingAll("INVALID_ARGUMENT", "either trace ids or a query");
+        assertThatThrownBy(() -> submit(request -> request.addTraceIds(id).setModeValue(7)))
+                .hasMessageContainingAll("INVALID_ARGUMENT", "mode");
+        assertThatThrownBy(() -> submit(r -> r.addTraceIds(ByteString.copyFrom(new byte[17]))))
+                .hasMessageContainingAll("INVALID_ARGUMENT", "trace_ids");
+        assertThatThrownBy(
+                        () -> submit(r -> r.setQuery(TraceQLSelector.newBuilder().setQuery("{"))))
+                .hasMessageContainingAll("INVALID_ARGUMENT", "the query");
     }
 
     @ParameterizedTest

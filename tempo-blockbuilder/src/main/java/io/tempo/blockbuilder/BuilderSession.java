@@ -46,7 +46,7 @@ import java.util.function.Function;
  *
  * <p>The order in which a section becomes blocks is what makes every span exist exactly once: its
  * blocks, each with a flag that keeps others from compacting it; then the commit of its end; then
- * the flags go. Whoever ends in between begins again at the last commit, finds the same section,
+ * the checkpoint in the bucket; then the flags go. Whoever ends in between begins again at the last commit, finds the same section,
  * and leaves alone what is there. Runs on one thread.
  */
 final class BuilderSession implements AutoCloseable {
@@ -96,7 +96,8 @@ final class BuilderSession implements AutoCloseable {
         this.policies = policies;
         this.clock = clock;
         this.metrics = metrics;
-        this.partitions = new OwnedPartitions(settings, reader, admin, clock, metrics, lag);
+        this.partitions = 
+                new OwnedPartitions(settings, reader, admin, writer.objects(), clock, metrics, lag);
         this.decoder =
                 new SpanLogDecoder(
                         new UnreadableRecords(
@@ -238,7 +239,7 @@ final class BuilderSession implements AutoCloseable {
      * @return whether it had, and the partition is still ours
      */
     private boolean section(OwnedPartition p) throws IOException, InterruptedException {
-        deleteFlags(p);
+        completeCommit(p);
         partitions.releaseAllBut(p);
         reader.read(p.log(), p.position());
         SectionSpans spans = new SectionSpans(policies, metrics, decoder);
@@ -342,9 +343,12 @@ final class BuilderSession implements AutoCloseable {
     }
 
     /** At the end of the log: whether the section is over, and is to be ended by a tick. */
-    private boolean mayTick(OwnedPartition p, SectionCutter cutter, SectionSpans spans) {
+    private boolean mayTick(OwnedPartition p, SectionCutter cutter, SectionSpans spans)
+            throws IOException {
         if (cutter == null || spans.isEmpty()) {
-            p.idle(reader.nextOffset(p.log())); // not where the log ends by now
+            long end = reader.nextOffset(p.log()); // not where the log ends by now
+            partitions.checkpoint(p, end);
+            p.idle(end);
             return false;
         }
         return !stopping.getAsBoolean()
@@ -395,7 +399,7 @@ final class BuilderSession implements AutoCloseable {
         long cycle = size.cycleOf(next.endMillis()) - 1;
         p.committed(end, cycle, note, clock.instant());
         LOG.debug("{} up to {}: {} bytes, {} blocks", section, end.offset(), bytes, written.size());
-        deleteFlags(p);
+        completeCommit(p);
         return true;
     }
 
@@ -419,8 +423,12 @@ final class BuilderSession implements AutoCloseable {
                         end.offset(), end.leaderEpoch(), note.encode() + ' ' + known.encode()));
     }
 
-    /** Before anything else is committed, or what the commit says of the flags were forgotten. */
-    private void deleteFlags(OwnedPartition p) throws IOException {
+    /**
+     * Completes the last commit, before the next one replaces its note on the flags. The checkpoint
+     * comes first: a block without a flag can be merged, and then must never be built again.
+     */
+    private void completeCommit(OwnedPartition p) throws IOException {
+        partitions.checkpoint(p, p.nextOffset());
         Optional<SectionCommit> note = p.flags();
         if (note.isEmpty()) {
             return;

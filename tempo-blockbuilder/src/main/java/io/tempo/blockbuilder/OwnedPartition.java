@@ -1,8 +1,9 @@
 package io.tempo.blockbuilder;
 
-import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.ingest.kafka.LogPartition;
+import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.ingest.kafka.SectionCommit;
+import io.tempo.core.retry.Backoff;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 
@@ -12,9 +13,6 @@ import java.util.Optional;
 
 /** How far a partition is done. Used by one thread. */
 final class OwnedPartition {
-
-    private static final BackoffConfig WAITS =
-            BackoffConfig.endless(Duration.ofSeconds(1), Duration.ofSeconds(60));
 
     /** The cycle of the next section is not known. */
     static final long UNKNOWN_CYCLE = Long.MIN_VALUE;
@@ -51,9 +49,10 @@ final class OwnedPartition {
     /** Where it ends is not known, since it has no leader that says so. */
     private boolean silent;
 
-    private int failures;
-    private long failedMillis;
-    private long retryMillis;
+    /** The checkpoint that the bucket is known to have; null if that is not known. */
+    private PartitionCheckpoint checkpoint;
+
+    private final Backoff backoff = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(60));
     private String problem = "";
     private long sections;
     private Instant lastSection;
@@ -135,7 +134,7 @@ final class OwnedPartition {
 
     /** Whether its leader is to be asked, or left alone for a while since it was silent. */
     boolean isAsked(long nowMillis) {
-        return !silent || !isWaiting(nowMillis);
+        return (isBegun() && !silent) || !isWaiting(nowMillis);
     }
 
     long lag() {
@@ -171,12 +170,12 @@ final class OwnedPartition {
 
     /** Whether something failed and is to be tried over again now. */
     boolean isRetryDue(long nowMillis) {
-        return failures > 0 && (silent ? !isWaiting(nowMillis) : isWork(nowMillis));
+        return backoff.failures() > 0 && (silent || !isBegun() ? !isWaiting(nowMillis) : isWork(nowMillis));
     }
 
     /** Whether it is not yet time to try again. If the clock was put back since, it is. */
     private boolean isWaiting(long nowMillis) {
-        return failures > 0 && nowMillis >= failedMillis && nowMillis < retryMillis;
+        return !backoff.isDue(Instant.ofEpochMilli(nowMillis));
     }
 
     /** The next section is open until then, as far as is known. */
@@ -192,6 +191,14 @@ final class OwnedPartition {
     /** Up to there it is known that the next section has no spans. */
     long idleEnd() {
         return idleEnd;
+    }
+
+    PartitionCheckpoint checkpoint() {
+        return checkpoint;
+    }
+
+    void checkpoint(PartitionCheckpoint stored) {
+        checkpoint = stored;
     }
 
     Optional<SectionCommit> flags() {
@@ -248,18 +255,14 @@ final class OwnedPartition {
     }
 
     void succeeded() {
-        failures = 0;
+        backoff.succeeded();
         problem = "";
     }
 
     /** The next section could not be done; gives when it is tried again. */
     Duration postpone(String why, long nowMillis) {
-        failures++;
-        Duration wait = WAITS.after(failures);
-        failedMillis = nowMillis;
-        retryMillis = nowMillis + wait.toMillis();
         problem = why;
-        return wait;
+        return backoff.failed(Instant.ofEpochMilli(nowMillis));
     }
 
     String problem() {

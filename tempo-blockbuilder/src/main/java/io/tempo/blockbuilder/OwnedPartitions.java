@@ -2,11 +2,13 @@ package io.tempo.blockbuilder;
 
 import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.LogPartition;
+import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.ingest.kafka.PartitionLag;
 import io.tempo.core.ingest.kafka.SectionCommit;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogListener;
 import io.tempo.core.ingest.kafka.SpanLogReader;
+import io.tempo.core.storage.ObjectStore;
 
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.LogTruncationException;
@@ -19,9 +21,11 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +49,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
     private final BlockBuilderSettings settings;
     private final SpanLogReader reader;
     private final SpanLogAdmin admin;
+    private final ObjectStore objects;
     private final Clock clock;
     private final BlockBuilderMetrics metrics;
     private final PartitionLag lag;
@@ -55,12 +60,14 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
             BlockBuilderSettings settings,
             SpanLogReader reader,
             SpanLogAdmin admin,
+            ObjectStore objects,
             Clock clock,
             BlockBuilderMetrics metrics,
             PartitionLag lag) {
         this.settings = settings;
         this.reader = reader;
         this.admin = admin;
+        this.objects = objects;
         this.clock = clock;
         this.metrics = metrics;
         this.lag = lag;
@@ -172,9 +179,13 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
      */
     private void askLeaders() throws InterruptedException {
         List<OwnedPartition> asked =
-                owned.values().stream().filter(p -> p.isAsked(clock.millis())).toList();
+                new ArrayList<>(
+                        owned.values().stream().filter(p -> p.isAsked(clock.millis())).toList());
         for (int number : admin.ends(numbers(asked, p -> !p.isBegun())).keySet()) {
-            begin(owned.get(number));
+            OwnedPartition partition = owned.get(number);
+            if (partition != null && !tryToBegin(partition)) {
+                asked.remove(partition);
+            }
         }
         // Asked after that: what somebody else has just committed may lie beyond an older end.
         Map<Integer, Long> ends = admin.ends(numbers(asked, OwnedPartition::isBegun));
@@ -198,10 +209,77 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         return partitions.stream().filter(which).map(OwnedPartition::number).toList();
     }
 
-    /** Finds where the next section begins, if Kafka tells. */
-    private void begin(OwnedPartition partition) throws InterruptedException {
+    /** As {@link #begin}; false if that has failed and is postponed. */
+    private boolean tryToBegin(OwnedPartition partition) throws InterruptedException {
+        try {
+            begin(partition);
+            return true;
+        } catch (IOException | CommitFailedException | RebalanceInProgressException e) {
+            Duration wait = partition.postpone(String.valueOf(e.getMessage()), clock.millis());
+            LOG.warn(
+                    "cannot find the start offset of partition {}, will retry in {} s: {}",
+                    partition.number(),
+                    wait.toSeconds(),
+                    e.getMessage());
+            return false;
+        }
+    }
+
+    /** The group's commit; moved forward first if the bucket has blocks of later records. */
+    private OffsetAndMetadata committed(OwnedPartition partition) throws IOException {
         int number = partition.number();
+        String topic = settings.kafka().topic();
+        // Read first: a checkpoint follows its commit, so this group's is never the later one.
+        PartitionCheckpoint checkpoint = PartitionCheckpoint.read(objects, topic, number).orElse(null);
+        partition.checkpoint(checkpoint);
         OffsetAndMetadata committed = reader.committed(partition.log());
+        // Without topic ids, the checkpoint may be of a topic that was deleted since.
+        if (checkpoint == null
+                || admin.topic().equals(Uuid.ZERO_UUID)
+                || !checkpoint.topicId().equals(admin.topic().toString())) {
+            return committed;
+        }
+        boolean usable =
+                committed != null
+                        && SectionCommit.parse(number, committed)
+                                .map(note -> note.topic().equals(admin.topic()))
+                                .orElse(true);
+        if (checkpoint.offset() <= (usable ? committed.offset() : 0)) {
+            return committed;
+        }
+        LOG.warn(
+                "partition {} is in blocks up to offset {}, but group {} has committed {}; skipping"
+                        + " to that offset. To build blocks of earlier records again, delete {} and"
+                        + " reset the group's offset",
+                number,
+                checkpoint.offset(),
+                settings.group(),
+                usable ? committed.offset() : "nothing",
+                PartitionCheckpoint.key(topic, number));
+        OffsetAndMetadata resumed = new OffsetAndMetadata(checkpoint.offset());
+        reader.commit(partition.log(), resumed); // live-stores follow the group's offsets
+        return resumed;
+    }
+
+    /** Records in the bucket how far a partition is in blocks, if that has changed. */
+    void checkpoint(OwnedPartition partition, long idleEnd) throws IOException {
+        long offset = partition.nextOffset();
+        PartitionCheckpoint now =
+                new PartitionCheckpoint(admin.topic().toString(), offset, Math.max(offset, idleEnd));
+        PartitionCheckpoint stored = partition.checkpoint();
+        if (stored == null
+                || !stored.topicId().equals(now.topicId())
+                || stored.offset() != offset
+                || stored.idleEnd() < now.idleEnd()) {
+            now.write(objects, settings.kafka().topic(), partition.number());
+            partition.checkpoint(now);
+        }
+    }
+
+    /** Finds where the next section begins, if Kafka tells. */
+    private void begin(OwnedPartition partition) throws IOException, InterruptedException {
+        int number = partition.number();
+        OffsetAndMetadata committed = committed(partition);
         Optional<SectionCommit> note =
                 committed == null ? Optional.empty() : SectionCommit.parse(number, committed);
         boolean ofAnother = note.isPresent() && !note.get().topic().equals(admin.topic());

@@ -10,6 +10,7 @@ import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import org.slf4j.Logger;
@@ -51,6 +52,10 @@ final class SectionWriter {
         this.settings = settings;
         this.store = store;
         this.metrics = metrics;
+    }
+
+    ObjectStore objects() {
+        return store.objects();
     }
 
     /**

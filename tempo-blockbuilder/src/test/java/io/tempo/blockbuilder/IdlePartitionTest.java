@@ -6,17 +6,21 @@ import static io.tempo.blockbuilder.SpanLogKit.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.core.ingest.kafka.PartitionCheckpoint;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 
 /** Partitions to which nothing is written for longer than brokers remember offsets. */
 class IdlePartitionTest {
@@ -56,6 +60,46 @@ class IdlePartitionTest {
             }
         }
         assertThat(log.committed("idle", 0)).contains(committed);
+    }
+
+    @Test
+    void recordsThatAreInBlocksAreNotReadAgainByAGroupWithoutOffsets() throws Exception {
+        SimulatedKafka kafka = SimulatedKafka.stepped(START);
+        kafka.forgetOffsetsAfter(Duration.ofDays(1));
+        SpanLogKit log = SpanLogKit.topic(kafka, new NewTopic("again", 1, (short) 1), 1);
+        BlockStore store = TestBuilder.store(new MemoryObjectStore());
+        TenantId acme = new TenantId("acme");
+        log.write(0, "acme", START.toEpochMilli(), value(span(1, 1, START.toEpochMilli())));
+        runCycles(kafka, log, store);
+        PartitionCheckpoint idle =
+                PartitionCheckpoint.read(store.objects(), "again", 0).orElseThrow();
+        assertThat(List.of(idle.offset(), idle.idleEnd()))
+                .as("a span and a tick")
+                .containsExactly(1L, 2L);
+
+        // Redacted, and deleted.
+        store.delete(acme, store.list(acme).live().iterator().next());
+        kafka.advance(Duration.ofDays(2));
+        assertThat(log.committed("again", 0)).isEmpty();
+        byte[] checkpoint = store.objects().get(PartitionCheckpoint.key("again", 0));
+        store.objects().put(PartitionCheckpoint.key("again", 0), new byte[0]);
+        runCycles(kafka, log, store);
+        assertThat(store.list(acme).live()).as("beside a damaged checkpoint").isEmpty();
+
+        store.objects().put(PartitionCheckpoint.key("again", 0), checkpoint);
+        runCycles(kafka, log, store);
+        assertThat(store.list(acme).live()).isEmpty();
+        assertThat(log.committed("again", 0).orElseThrow().offset()).isEqualTo(1);
+    }
+
+    private static void runCycles(SimulatedKafka kafka, SpanLogKit log, BlockStore store)
+            throws InterruptedException {
+        try (BuilderSession session = session(kafka, log, store, 0)) {
+            session.join();
+            for (int cycle = 0; cycle < 5; cycle++) {
+                session.cycle();
+            }
+        }
     }
 
     private static BuilderSession session(

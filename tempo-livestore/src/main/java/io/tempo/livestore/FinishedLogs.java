@@ -54,6 +54,13 @@ final class FinishedLogs {
     void delete(LiveTenant tenant, Path path, Set<UUID> carriedFrom) {
         synchronized (kept) {
             kept.add(new Kept(tenant, path, carriedFrom));
+            deleteUnneeded();
+        }
+    }
+
+    /** Deletes the logs that are no longer needed, including those whose deletion has failed. */
+    void deleteUnneeded() {
+        synchronized (kept) {
             for (Iterator<Kept> i = kept.iterator(); i.hasNext(); ) {
                 Kept log = i.next();
                 if (!Collections.disjoint(notReplayed, log.until)

@@ -21,6 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -424,6 +425,32 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     /** Whether all that was {@linkplain #unstored named} before is in stored blocks now. */
     public boolean areStored(TenantId tenant, Set<UUID> named) {
         return recovery.isComplete() && Collections.disjoint(named, unstored(tenant));
+    }
+
+    /**
+     * Deletes the local copies of a tenant's stored blocks ahead of time, for a redaction.
+     *
+     * @param until blocks that were completed later stay
+     * @return a file or folder that may still have spans of these blocks; empty if there is none
+     * @throws IOException if a file cannot be deleted; the next call tries again
+     */
+    public Optional<Path> purge(TenantId tenant, Instant until) throws IOException {
+        Optional<LiveTenant> live = tenants.find(tenant);
+        if (live.isPresent()) {
+            Instant now = context.clock().instant();
+            letGoOld(live.get(), until.plusNanos(1), now);
+            blocks.deleteUnused(live.get(), now, now);
+            for (LocalBlock block : live.get().blocks().all()) {
+                if (!block.completedAt.isAfter(until)) {
+                    return Optional.of(blocks.folder(tenant, block.blockId()));
+                }
+            }
+        }
+        finishedLogs.deleteUnneeded();
+        Optional<Path> block = blocks.leftover(tenant);
+        return block.isPresent()
+                ? block
+                : LocalCopies.finishedLog(settings.walPath(), tenant, () -> unstored(tenant));
     }
 
     /**

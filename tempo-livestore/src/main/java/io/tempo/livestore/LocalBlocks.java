@@ -28,8 +28,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * The files of finished blocks: {@code blocks/<tenant>/<block>/} below the log, laid out as in
@@ -165,14 +167,42 @@ final class LocalBlocks implements AutoCloseable {
 
     /** Deletes the files of a tenant's blocks that were let go, and that nobody looks at. */
     void reclaim(LiveTenant tenant, Instant now) {
-        for (LocalBlock block :
-                tenant.blocks().takeReclaimable(now.minus(settings.blockReclaimGrace()))) {
+        try {
+            deleteUnused(tenant, now.minus(settings.blockReclaimGrace()), now);
+        } catch (IOException e) {
+            LOG.warn("Cannot delete a local block, will retry: {}", e.getMessage());
+        }
+    }
+
+    /** As {@link #reclaim}, for blocks that were released until a time; throws the last failure. */
+    void deleteUnused(LiveTenant tenant, Instant releasedUntil, Instant now) throws IOException {
+        IOException failure = null;
+        for (LocalBlock block : tenant.blocks().takeReclaimable(releasedUntil)) {
             try {
                 delete(tenant.id(), block.blockId());
             } catch (IOException e) {
-                // The next start deletes them.
-                LOG.warn("Cannot delete local block {}: {}", block.blockId(), e.getMessage());
+                tenant.blocks().addUnwanted(block, now);
+                failure = e;
             }
+        }
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    /** The folder of a tenant's block that was released or set aside, and still exists. */
+    Optional<Path> leftover(TenantId tenant) throws IOException {
+        for (Found block : find(tenant)) {
+            if (block.state() == State.LET_GO) {
+                return Optional.of(folder(tenant, block.blockId()));
+            }
+        }
+        Path damaged = damagedDirectory.resolve(tenant.value());
+        if (!Files.isDirectory(damaged)) {
+            return Optional.empty();
+        }
+        try (Stream<Path> folders = Files.list(damaged)) {
+            return folders.sorted().findFirst();
         }
     }
 

@@ -1,6 +1,6 @@
 package io.tempo.livestore;
 
-import io.tempo.core.config.BackoffConfig;
+import io.tempo.core.retry.Backoff;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -8,16 +8,12 @@ import java.time.Instant;
 /** When work that failed is tried again. Thread-safe. */
 final class Retry {
 
-    private static final BackoffConfig WAITS =
-            BackoffConfig.endless(Duration.ofSeconds(30), Duration.ofSeconds(120));
-
-    private int failures;
-    private Instant notBefore = Instant.MIN;
+    private final Backoff backoff = new Backoff(Duration.ofSeconds(30), Duration.ofSeconds(120));
     private boolean queued;
 
     /** Whether the work is to be queued now; says so once until it has failed. */
     synchronized boolean claim(Instant now) {
-        if (queued || now.isBefore(notBefore)) {
+        if (queued || !backoff.isDue(now)) {
             return false;
         }
         queued = true;
@@ -26,19 +22,16 @@ final class Retry {
 
     /** The work has failed and will be tried again; gives after how long. */
     synchronized Duration postpone(Instant now) {
-        failures++;
-        Duration wait = WAITS.after(failures);
-        notBefore = now.plus(wait);
         queued = false;
-        return wait;
+        return backoff.failed(now);
     }
 
     /** Makes the work due, if it waits. */
     synchronized void hurry() {
-        notBefore = Instant.MIN;
+        backoff.hurry();
     }
 
     synchronized int failures() {
-        return failures;
+        return backoff.failures();
     }
 }

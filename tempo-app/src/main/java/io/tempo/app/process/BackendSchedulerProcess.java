@@ -32,18 +32,20 @@ final class BackendSchedulerProcess implements Composition {
                         blocks,
                         true,
                         () -> scheduler != null && scheduler.isActive());
-        scheduler = BlockCare.scheduler(shell, store, blocks, poller, recentSpans(shell));
+        scheduler = BlockCare.scheduler(shell, store, blocks, poller, recentSpans(shell, store));
         shell.grpc(server -> SchedulerServer.register(server, scheduler, scheduler::isActive));
         shell.listen();
         scheduler.start();
     }
 
-    private static RecentSpans recentSpans(Shell shell) {
+    private static RecentSpans recentSpans(Shell shell, BlockStore store) {
         IngestConfig.Kafka kafka = shell.config().ingest().kafka();
         return kafka.address().isEmpty()
                 ? RecentSpans.NONE
                 : new LoggedSpans(
                         new SpanLogSurvey(kafka, shell.clock()),
-                        ConsumerGroups.blockBuilders(kafka));
+                        kafka.topic(),
+                        ConsumerGroups.blockBuilders(kafka),
+                        store.objects());
     }
 }

@@ -3,6 +3,7 @@ package io.tempo.app.process;
 import io.tempo.backend.job.JobSource;
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.redaction.RedactionApi;
+import io.tempo.backend.redaction.RedactionService;
 import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.backend.worker.BackendWorker;
 import io.tempo.backend.worker.BlockRewriter;
@@ -48,6 +49,7 @@ final class BlockCare {
         scheduler.register(shell.http());
         new RedactionApi(scheduler.redactions())
                 .register(shell.http(), shell.config().httpApiPrefix());
+        shell.grpc(new RedactionService(scheduler.redactions(), blocks)::register);
         return shell.serving("backend-scheduler", scheduler);
     }
 

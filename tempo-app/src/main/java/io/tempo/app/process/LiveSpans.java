@@ -4,8 +4,11 @@ import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.core.model.TenantId;
 import io.tempo.livestore.LiveStore;
 
+import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -49,6 +52,13 @@ final class LiveSpans implements RecentSpans {
             flush();
         }
         return false;
+    }
+
+    @Override
+    public Optional<String> purge(TenantId tenant, Instant storedAt) throws IOException {
+        return liveStore
+                .purge(tenant, storedAt)
+                .map(path -> "the live-store still has " + path + "; if it is damaged, delete it");
     }
 
     private synchronized boolean isDue() {

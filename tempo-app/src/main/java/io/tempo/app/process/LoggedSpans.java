@@ -1,9 +1,11 @@
 package io.tempo.app.process;
 
 import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.ingest.kafka.SpanLogStatus;
 import io.tempo.core.ingest.kafka.SpanLogSurvey;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.ObjectStore;
 
 import java.io.IOException;
 import java.util.HashMap;
@@ -16,8 +18,10 @@ import java.util.StringJoiner;
  * partition: {@code 0:1234,1:987}.
  *
  * @param blockBuilders their consumer group
+ * @param objects has their {@linkplain PartitionCheckpoint checkpoints}
  */
-record LoggedSpans(SpanLogSurvey survey, String blockBuilders) implements RecentSpans {
+record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, ObjectStore objects)
+        implements RecentSpans {
 
     @Override
     public String mark(TenantId tenant) throws IOException {
@@ -49,9 +53,19 @@ record LoggedSpans(SpanLogSurvey survey, String blockBuilders) implements Recent
         if (known(partition.begin(), partition) >= end || known(partition.end(), partition) < end) {
             return true;
         }
-        return partition.groups().stream()
-                .filter(group -> group.group().equals(blockBuilders))
-                .anyMatch(group -> group.committed().orElse(0) >= end);
+        long done = known(partition.begin(), partition);
+        for (SpanLogStatus.Progress group : partition.groups()) {
+            if (group.group().equals(blockBuilders)) {
+                done = Math.max(done, group.committed().orElse(0));
+            }
+        }
+        if (done >= end) {
+            return true;
+        }
+        // The tick that ends the last section of an idle partition is never committed.
+        PartitionCheckpoint checkpoint =
+                PartitionCheckpoint.read(objects, topic, partition.id()).orElse(null);
+        return checkpoint != null && checkpoint.offset() <= done && checkpoint.idleEnd() >= end;
     }
 
     private Iterable<SpanLogStatus.Partition> partitions() throws IOException {

@@ -46,7 +46,7 @@ final class QueryFrontendProcess implements Composition {
                         BackendScheduler.STATE,
                         "query-frontend " + HostName.get(),
                         shell.clock());
-        new RedactionApi(Redactions.of(state, shell.clock()))
+        new RedactionApi(Redactions.of(state, store.objects(), shell.clock()))
                 .register(shell.http(), config.httpApiPrefix());
         PartitionPages pages = new PartitionPages(shell);
         shell.page(pages.owners(owners));

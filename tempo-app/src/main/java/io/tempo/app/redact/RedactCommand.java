@@ -38,7 +38,7 @@ import java.util.concurrent.TimeUnit;
         sortOptions = false,
         description = {
             "Removes traces for good: from all blocks, and from spans that are not in one yet.",
-            "Without traces it lists what was asked for, and how far that is."
+            "Without arguments it lists the redactions and their progress."
         })
 public final class RedactCommand implements Callable<Integer> {
 
@@ -67,7 +67,7 @@ public final class RedactCommand implements Callable<Integer> {
             description = "only traces that begin before")
     private TimeExpression end;
 
-    @Option(names = "--dry-run", description = "only count the traces")
+    @Option(names = "--dry-run", description = "only count the traces; waits for the count")
     private boolean dryRun;
 
     @Option(names = "--yes", description = "do not ask")
@@ -90,11 +90,10 @@ public final class RedactCommand implements Callable<Integer> {
             }
             JsonNode redaction =
                     api.post(new ApiRequest("api", "redactions"), request.toString()).json();
-            show(redaction, out);
-            if (wait) {
-                await(api, redaction.path("id").asText(), out);
+            if (!dryRun) {
+                show(redaction, out);
             }
-            return 0;
+            return wait || dryRun ? await(api, redaction.path("id").asText(), out) : 0;
         } finally {
             out.flush();
         }
@@ -158,29 +157,49 @@ public final class RedactCommand implements Callable<Integer> {
                     case "failed" -> "not done: " + redaction.path("problem").asText();
                     case String other -> other;
                 };
+        // The count says nothing while blocks are still being searched.
+        String found =
+                redaction.path("state").asText().equals("rewriting")
+                        ? ""
+                        : " (%d found)".formatted(redaction.path("found").asLong());
         out.printf(
-                "%s  %s  %s: %s (%d found)%n",
+                "%s  %s  %s: %s%s%s%s%n",
                 Cells.clean(redaction.path("id").asText()),
                 Cells.clean(redaction.path("requested").asText()),
                 Cells.clean(redaction.path("what").asText()),
                 Cells.clean(state),
-                redaction.path("found").asLong());
+                found,
+                note(redaction, "waitingFor", "; waiting: "),
+                note(redaction, "warning", "; warning: "));
         out.flush();
     }
 
-    private static void await(TempoApi api, String id, PrintWriter out)
-            throws CommandFailedException {
+    private static String note(JsonNode redaction, String key, String prefix) {
+        return redaction.has(key) ? prefix + Cells.clean(redaction.get(key).asText()) : "";
+    }
+
+    /** Waits for the end of rewriting or counting, and returns the exit code. */
+    private int await(TempoApi api, String id, PrintWriter out) throws CommandFailedException {
+        String shown = "";
         while (true) {
             JsonNode redaction = api.get(new ApiRequest("api", "redactions", id)).json();
-            if (!redaction.path("state").asText().equals("rewriting")) {
+            String state = redaction.path("state").asText();
+            if (!state.equals("rewriting")) {
                 show(redaction, out);
-                return;
+                return state.equals("failed") ? 1 : 0;
+            }
+            String waiting = note(redaction, "waitingFor", "waiting: ");
+            if (!waiting.isEmpty() && !waiting.equals(shown)) {
+                spec.commandLine().getErr().println(waiting);
+                spec.commandLine().getErr().flush();
+                shown = waiting;
             }
             try {
                 TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new CommandFailedException("interrupted: it goes on without this command");
+                throw new CommandFailedException(
+                        "interrupted; the redaction continues on the server");
             }
         }
     }

@@ -9,53 +9,55 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Blocks that are to be rewritten as one. A worker writes all objects of the new block but its
- * {@code meta.json}; the scheduler publishes that and lets the inputs go.
+ * Work on blocks for one worker. If the job yields a block, the worker writes all its objects
+ * except {@code meta.json}; the scheduler publishes that and marks the inputs as compacted.
  *
- * @param id of this attempt; another attempt has another one
+ * @param id of this attempt
  * @param inputs at least one
- * @param output id of the new block, which no other attempt writes
- * @param drop what is left out; null if all traces stay
+ * @param output id of the new block or trace list; no other attempt uses it
  */
 public record BlockJob(
-        UUID id, JobKind kind, TenantId tenant, List<BlockMeta> inputs, UUID output, Drop drop) {
+        UUID id,
+        JobKind kind,
+        TenantId tenant,
+        List<BlockMeta> inputs,
+        UUID output,
+        Operation operation) {
 
-    /** A trace whose parts are further apart is judged by those near each other. */
+    /** Parts of a trace that are further apart are evaluated separately. */
     private static final Duration NEAR = Duration.ofHours(1);
 
+    /** The work that a job does on its inputs. */
+    public sealed interface Operation {}
+
+    /** Merges the inputs and keeps all traces. */
+    public record Merge() implements Operation {}
+
+    /** Merges the inputs without some traces. A single input that has none is left unchanged. */
+    public record Drop(TraceChoice traces) implements Operation {}
+
+    /** Counts traces and writes nothing. */
+    public record Count(TraceChoice traces) implements Operation {}
+
     /**
-     * Traces to be left out. If a single block has none of them, no block is written.
+     * Evaluates whole traces and writes the ids of the matches as a list for {@link FoundTraces}.
      *
-     * @param countOnly whether they stay, and are only counted
-     * @param others other blocks that may have parts of the traces, which are judged as a whole
-     *     then, and whose ids are listed for {@link FoundTraces}; null if the blocks are judged by
-     *     themselves
+     * @param others blocks that may have other parts of the inputs' traces
      */
-    public record Drop(TraceChoice traces, boolean countOnly, List<BlockMeta> others) {
+    public record Search(TraceChoice traces, List<BlockMeta> others) implements Operation {
 
-        /** Traces as the blocks have them. */
-        public Drop(TraceChoice traces, boolean countOnly) {
-            this(traces, countOnly, null);
-        }
-
-        /**
-         * A search for traces, which changes no block.
-         *
-         * @param block the one that is searched
-         * @param live all blocks; those that are far from it in time do not count
-         */
-        public static Drop search(TraceChoice traces, BlockMeta block, List<BlockMeta> live) {
-            return new Drop(
+        /** A search of {@code block}, with those of {@code all} that are near it in time. */
+        public static Search of(TraceChoice traces, BlockMeta block, List<BlockMeta> all) {
+            return new Search(
                     traces,
-                    true,
-                    live.stream()
+                    all.stream()
                             .filter(other -> !other.blockId().equals(block.blockId()))
                             .filter(other -> isNear(other, block.startTime(), block.endTime()))
                             .toList());
         }
     }
 
-    /** Whether a block may have spans that are to be judged together with those of some time. */
+    /** Whether a block may have spans that are evaluated together with those of a time range. */
     public static boolean isNear(BlockMeta block, Instant start, Instant end) {
         return !block.endTime().isBefore(start.minus(NEAR))
                 && !block.startTime().isAfter(end.plus(NEAR));

@@ -21,6 +21,11 @@ public interface JobSource {
      */
     Optional<BlockJob> next(String worker) throws IOException;
 
+    /** Whether an idle worker should ask now rather than wait; answers without blocking. */
+    default boolean hasUrgentWork() {
+        return false;
+    }
+
     /**
      * Whether a job is worth going on with. Asking shows that its worker lives.
      *
@@ -35,5 +40,5 @@ public interface JobSource {
      *     no use then
      * @throws IOException if the scheduler cannot be told, or cannot note it, now
      */
-    boolean report(UUID job, JobResult result) throws IOException;
+    boolean report(UUID job, BlockJobResult result) throws IOException;
 }

@@ -3,11 +3,13 @@ package io.tempo.backend.redaction;
 import io.tempo.core.model.TenantId;
 
 import java.io.IOException;
+import java.time.Instant;
+import java.util.Optional;
 
-/** Spans that were received and are not in a stored block yet. Thread-safe. */
+/** Spans that were received recently and exist outside the stored blocks. Thread-safe. */
 public interface RecentSpans {
 
-    /** Where every span is in a stored block once it is acknowledged. */
+    /** For deployments in which every acknowledged span is only in stored blocks. */
     RecentSpans NONE =
             new RecentSpans() {
                 @Override
@@ -22,18 +24,29 @@ public interface RecentSpans {
             };
 
     /**
-     * Notes where the spans are that a tenant has sent so far, and hurries to store them where that
-     * can be done.
+     * Marks the spans that a tenant has sent so far, and starts to flush them if it can.
      *
-     * @return for {@link #areStored}, also of a later process
-     * @throws IOException if it cannot be found out now
+     * @return the mark for {@link #areStored}
+     * @throws IOException if the position cannot be determined now
      */
     String mark(TenantId tenant) throws IOException;
 
     /**
-     * Whether all spans from before a mark are in stored blocks.
+     * Whether all spans before a mark are in stored blocks.
      *
-     * @throws IOException if it cannot be found out now
+     * @throws IOException if that cannot be determined now
      */
     boolean areStored(TenantId tenant, String mark) throws IOException;
+
+    /**
+     * Deletes this process's own copies of a tenant's spans that are in stored blocks. It is called
+     * once all processes know these blocks, and again until nothing is left.
+     *
+     * @param storedAt when {@link #areStored} was first true; later spans may stay
+     * @return a description of the files that are left; empty if there are none
+     * @throws IOException if a file cannot be deleted
+     */
+    default Optional<String> purge(TenantId tenant, Instant storedAt) throws IOException {
+        return Optional.empty();
+    }
 }

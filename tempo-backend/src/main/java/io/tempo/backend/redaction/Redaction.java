@@ -7,20 +7,25 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /**
- * A wish that traces be gone, and how far that is. Immutable.
+ * A redaction request and its progress. Immutable.
  *
- * @param what says it in words that give nothing of the traces away, for the time after
- * @param traces null once it is done: a query may say as much as the traces did
+ * @param what describes the request without revealing the traces
+ * @param traces the ids or the query; null unless they were loaded from {@link RedactionSelectors}
+ *     or an earlier version kept them in the shared state
  * @param dryRun whether the traces are only counted
- * @param recent a mark of {@link RecentSpans}; null until there is one
- * @param hidden when the last block had been rewritten; null before. Queries find nothing since
- * @param done when the last block had been deleted that had the traces; null before
- * @param found how many traces were found so far; one that was in several blocks counts again
- * @param searched whether its query has been asked of all blocks; what it found goes as a whole
- * @param lists where the ids are of the traces that the query has found
- * @param problem why nothing is done about it; null if something is, or was
+ * @param rewritten since when no block has the traces; null before, and again if more are found
+ * @param hidden since when no process finds the traces; null likewise
+ * @param done when the last copy of the traces was deleted; null before
+ * @param found traces found so far; a trace counts once for each block that has it
+ * @param search how far the query has been evaluated
+ * @param lists ids of the stored lists of the traces that the query has found
+ * @param erased whether only the request's own objects remain to be deleted
+ * @param problem the reason of a failure; null otherwise
+ * @param waitingFor the current obstacle; null if there is none
+ * @param warning data that the redaction could not cover; null if there is none
  */
 public record Redaction(
         UUID id,
@@ -29,57 +34,49 @@ public record Redaction(
         TraceSelector traces,
         boolean dryRun,
         Instant requested,
-        String recent,
+        Instant rewritten,
         Instant hidden,
         Instant done,
         long found,
-        boolean searched,
+        Search search,
         List<UUID> lists,
-        String problem) {
+        boolean erased,
+        String problem,
+        String waitingFor,
+        String warning) {
 
     public Redaction {
         lists = List.copyOf(lists);
     }
 
-    /** What happens now. */
+    /** The state that the API reports. */
     public enum State {
-        /** Blocks are searched, and rewritten without the traces. */
+        /** Queries may still find the traces. */
         REWRITING,
-
-        /** Nothing is done. */
+        /** The redaction was given up. */
         FAILED,
-        /**
-         * Queries find nothing of the traces; what the new blocks replace is still to be deleted.
-         */
+        /** Queries no longer find the traces, but files still contain them. */
         DELETING,
         DONE
     }
 
-    /** One that has just been asked for. */
-    public static Redaction of(TenantId tenant, TraceSelector traces, boolean dryRun, Instant now) {
-        String what =
-                traces.query() != null
-                        ? "traces that a query finds"
-                        : traces.traceIds().size() == 1
-                                ? "1 trace"
-                                : traces.traceIds().size() + " traces";
-        return new Redaction(
-                UUID.randomUUID(),
-                tenant,
-                what,
-                traces,
-                dryRun,
-                now,
-                null,
-                null,
-                null,
-                0,
-                false,
-                List.of(),
-                null);
+    /** How far a query has been evaluated. Stays {@code OPEN} for a redaction by ids. */
+    public enum Search {
+        OPEN,
+        /** Some blocks were unreadable; the search is repeated once they are repaired or gone. */
+        INCOMPLETE,
+        COMPLETE
     }
 
-    /** What happens now. */
+    /** A new redaction, without its selector. */
+    public static Redaction of(TenantId tenant, TraceSelector traces, boolean dryRun, Instant now) {
+        int ids = traces.traceIds().size();
+        String what =
+                ids == 0 ? "traces that a query finds" : ids == 1 ? "1 trace" : ids + " traces";
+        return new Draft().build(UUID.randomUUID(), tenant, what, dryRun, now);
+    }
+
+    /** The state that the API reports. */
     public State state() {
         if (problem != null) {
             return State.FAILED;
@@ -87,70 +84,121 @@ public record Redaction(
         return done != null ? State.DONE : hidden != null ? State.DELETING : State.REWRITING;
     }
 
-    /** Whether a query has still to be asked of blocks. */
-    public boolean isSearching() {
-        return traces != null && traces.query() != null && !searched;
+    /** With a selector, or without one for null. */
+    public Redaction withTraces(TraceSelector selector) {
+        return change(next -> next.traces = selector);
     }
 
-    /** With a mark of the spans that were recent when it began. */
-    public Redaction withRecent(String mark) {
-        return copy(traces, mark, hidden, done, found, searched, lists, problem);
-    }
-
-    /** With more traces that were found, so that there is another block to be deleted. */
+    /** With more traces found, so that queries may find them again for now. */
     public Redaction withFound(long more) {
-        return copy(traces, recent, null, done, found + more, searched, lists, problem);
+        return change(
+                next -> {
+                    next.found += more;
+                    next.rewritten = null;
+                    next.hidden = null;
+                });
     }
 
-    /** With the ids of more traces that the query has found. */
+    /** With another list of traces that the query has found. */
     public Redaction withList(UUID list) {
-        List<UUID> more = new ArrayList<>(lists);
-        more.add(list);
-        return copy(traces, recent, hidden, done, found, searched, more, problem);
+        return change(next -> next.lists.add(list));
     }
 
-    /** The query has been asked of all blocks. */
-    public Redaction afterSearch() {
-        return copy(traces, recent, hidden, done, found, true, lists, problem);
+    /** With the search at another step; the blocks are then examined again. */
+    public Redaction withSearch(Search step) {
+        return withFound(0).change(next -> next.search = step);
     }
 
-    /** No query finds the traces any more. */
+    /** With an obstacle, or without one for null. */
+    public Redaction withWaitingFor(String obstacle) {
+        return change(next -> next.waitingFor = obstacle);
+    }
+
+    /** With one more warning. */
+    public Redaction withWarning(String text) {
+        return change(next -> next.warning = warning == null ? text : warning + "; " + text);
+    }
+
+    /** No block has the traces any more. */
+    public Redaction rewrittenAt(Instant time) {
+        return change(next -> next.rewritten = time);
+    }
+
+    /** No process finds the traces any more. */
     public Redaction hiddenAt(Instant time) {
-        return copy(traces, recent, time, done, found, searched, lists, problem);
+        return change(next -> next.hidden = time);
     }
 
-    /** Nothing is left of the traces. */
+    /** No file has the traces any more; for a dry run, the count is complete. */
+    public Redaction asErased() {
+        return change(next -> next.erased = true);
+    }
+
+    /** The request's own objects are deleted, too. */
     public Redaction doneAt(Instant time) {
-        return copy(null, null, hidden, time, found, searched, List.of(), problem);
+        return change(
+                next -> {
+                    next.done = time;
+                    next.traces = null;
+                    next.lists.clear();
+                    next.waitingFor = null;
+                });
     }
 
-    /** Nothing can be done about it. */
+    /** Given up. */
     public Redaction failedAt(Instant time, String reason) {
-        return copy(null, null, hidden, time, found, searched, List.of(), reason);
+        return doneAt(time).change(next -> next.problem = reason);
     }
 
-    private Redaction copy(
-            TraceSelector newTraces,
-            String newRecent,
-            Instant newHidden,
-            Instant newDone,
-            long newFound,
-            boolean newSearched,
-            List<UUID> newLists,
-            String newProblem) {
-        return new Redaction(
-                id,
-                tenant,
-                what,
-                newTraces,
-                dryRun,
-                requested,
-                newRecent,
-                newHidden,
-                newDone,
-                newFound,
-                newSearched,
-                newLists,
-                newProblem);
+    private Redaction change(Consumer<Draft> change) {
+        Draft next = new Draft();
+        next.traces = traces;
+        next.rewritten = rewritten;
+        next.hidden = hidden;
+        next.done = done;
+        next.found = found;
+        next.search = search;
+        next.lists.addAll(lists);
+        next.erased = erased;
+        next.problem = problem;
+        next.waitingFor = waitingFor;
+        next.warning = warning;
+        change.accept(next);
+        return next.build(id, tenant, what, dryRun, requested);
+    }
+
+    /** The components that change. */
+    private static final class Draft {
+        TraceSelector traces;
+        Instant rewritten;
+        Instant hidden;
+        Instant done;
+        long found;
+        Search search = Search.OPEN;
+        final List<UUID> lists = new ArrayList<>();
+        boolean erased;
+        String problem;
+        String waitingFor;
+        String warning;
+
+        Redaction build(UUID id, TenantId tenant, String what, boolean dryRun, Instant requested) {
+            return new Redaction(
+                    id,
+                    tenant,
+                    what,
+                    traces,
+                    dryRun,
+                    requested,
+                    rewritten,
+                    hidden,
+                    done,
+                    found,
+                    search,
+                    lists,
+                    erased,
+                    problem,
+                    waitingFor,
+                    warning);
+        }
     }
 }

@@ -20,8 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
-import java.util.List;
-import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -95,7 +94,7 @@ public final class RedactionApi {
             return text(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
         } catch (IllegalArgumentException e) {
             return text(HttpStatus.BAD_REQUEST, e.getMessage());
-        } catch (IllegalStateException e) {
+        } catch (TooManyRedactionsException e) {
             return text(HttpStatus.TOO_MANY_REQUESTS, e.getMessage());
         } catch (IOException e) {
             LOG.warn("{} failed: {}", ctx.path(), e.getMessage());
@@ -109,37 +108,25 @@ public final class RedactionApi {
 
     private HttpResponse submit(TenantId tenant, byte[] body, String caller) throws IOException {
         RedactionRequest request = RedactionRequest.parse(body);
-        Redaction redaction = redactions.submit(tenant, request.traces(), request.dryRun());
-        LOG.info(
-                "redaction {} of tenant {} requested by {}: {}",
-                redaction.id(),
-                tenant,
-                caller,
-                redaction.what());
-        return HttpResponse.of(
-                HttpStatus.ACCEPTED, MediaType.JSON_UTF_8, view(redaction).toString());
+        Redaction redaction = redactions.submit(tenant, request.traces(), request.dryRun(), caller);
+        return json(HttpStatus.ACCEPTED, RedactionJson.view(redaction));
     }
 
     private HttpResponse list(TenantId tenant) throws IOException {
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
         ArrayNode array = answer.putArray("redactions");
-        redactions.of(tenant).forEach(redaction -> array.add(view(redaction)));
-        return HttpResponse.of(HttpStatus.OK, MediaType.JSON_UTF_8, answer.toString());
+        redactions.of(tenant).forEach(redaction -> array.add(RedactionJson.view(redaction)));
+        return json(HttpStatus.OK, answer);
     }
 
     private HttpResponse one(TenantId tenant, String id) throws IOException {
-        for (Redaction redaction : redactions.of(tenant)) {
-            if (redaction.id().toString().equals(id)) {
-                return HttpResponse.of(
-                        HttpStatus.OK, MediaType.JSON_UTF_8, view(redaction).toString());
-            }
-        }
-        return text(HttpStatus.NOT_FOUND, "no redaction with the id \"" + id + "\"");
+        Optional<Redaction> redaction = redactions.find(tenant, id);
+        return redaction.isPresent()
+                ? json(HttpStatus.OK, RedactionJson.view(redaction.get()))
+                : text(HttpStatus.NOT_FOUND, "no redaction with the id \"" + id + "\"");
     }
 
-    private static ObjectNode view(Redaction redaction) {
-        ObjectNode view = RedactionJson.write(redaction);
-        view.remove(List.of("tenant", "recent", "searched", "lists"));
-        return view.put("state", redaction.state().name().toLowerCase(Locale.ROOT));
+    private static HttpResponse json(HttpStatus status, ObjectNode body) {
+        return HttpResponse.of(status, MediaType.JSON_UTF_8, body.toString());
     }
 }

@@ -12,45 +12,54 @@ import io.tempo.core.model.TraceId;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.UUID;
 
-/** A {@link Redaction} as JSON, in the shared state and in answers. */
-public final class RedactionJson {
+/** A {@link Redaction} as JSON, in the shared state and in API responses. */
+final class RedactionJson {
 
     private RedactionJson() {}
 
-    /** As it is stored. */
-    public static ObjectNode write(Redaction redaction) {
-        ObjectNode node =
-                JsonNodeFactory.instance
-                        .objectNode()
-                        .put("id", redaction.id().toString())
-                        .put("tenant", redaction.tenant().value())
-                        .put("what", redaction.what())
-                        .put("dryRun", redaction.dryRun());
-        if (redaction.traces() != null) {
-            write(redaction.traces(), node);
-        }
-        put(node, "requested", redaction.requested());
-        put(node, "hidden", redaction.hidden());
-        put(node, "done", redaction.done());
-        if (redaction.recent() != null) {
-            node.put("recent", redaction.recent());
-        }
-        if (redaction.searched()) {
-            node.put("searched", true);
-        }
+    /** The fields that the API shows. */
+    static ObjectNode view(Redaction redaction) {
+        return common(redaction).put("state", redaction.state().name().toLowerCase(Locale.ROOT));
+    }
+
+    /** The stored form. */
+    static ObjectNode write(Redaction redaction) {
+        ObjectNode node = common(redaction).put("tenant", redaction.tenant().value());
+        put(node, "rewritten", redaction.rewritten());
+        flag(node, "searched", redaction.search() != Redaction.Search.OPEN);
+        flag(node, "searchIncomplete", redaction.search() == Redaction.Search.INCOMPLETE);
+        flag(node, "erased", redaction.erased());
         if (!redaction.lists().isEmpty()) {
             ArrayNode lists = node.putArray("lists");
             redaction.lists().forEach(list -> lists.add(list.toString()));
         }
-        if (redaction.problem() != null) {
-            node.put("problem", redaction.problem());
+        return node;
+    }
+
+    private static ObjectNode common(Redaction redaction) {
+        ObjectNode node =
+                JsonNodeFactory.instance
+                        .objectNode()
+                        .put("id", redaction.id().toString())
+                        .put("what", redaction.what())
+                        .put("dryRun", redaction.dryRun());
+        if (redaction.traces() != null) {
+            node.setAll(write(redaction.traces()));
         }
+        put(node, "requested", redaction.requested());
+        put(node, "hidden", redaction.hidden());
+        put(node, "done", redaction.done());
+        put(node, "problem", redaction.problem());
+        put(node, "waitingFor", redaction.waitingFor());
+        put(node, "warning", redaction.warning());
         return node.put("found", redaction.found());
     }
 
-    private static void write(TraceSelector traces, ObjectNode node) {
+    static ObjectNode write(TraceSelector traces) {
+        ObjectNode node = JsonNodeFactory.instance.objectNode();
         if (traces.query() != null) {
             node.put("query", traces.query());
         } else {
@@ -59,48 +68,59 @@ public final class RedactionJson {
         }
         put(node, "start", traces.from());
         put(node, "end", traces.to());
+        return node;
     }
 
-    private static void put(ObjectNode node, String key, Instant time) {
-        if (time != null) {
-            node.put(key, time.toString());
+    private static void put(ObjectNode node, String key, Object value) {
+        if (value != null) {
+            node.put(key, value.toString());
+        }
+    }
+
+    private static void flag(ObjectNode node, String key, boolean value) {
+        if (value) {
+            node.put(key, true);
         }
     }
 
     /**
-     * Reads what {@link #write} wrote.
+     * Reads the stored form.
      *
-     * @throws IllegalArgumentException or {@link java.time.DateTimeException}, if it is something
-     *     else
+     * @throws IllegalArgumentException or {@link java.time.DateTimeException}, if it is malformed
      */
-    public static Redaction read(JsonNode node) {
-        TraceSelector traces = null;
-        if (node.has("query") || node.has("traceIds")) {
-            List<TraceId> ids = new ArrayList<>();
-            node.path("traceIds").forEach(id -> ids.add(TraceId.fromHex(id.asText())));
-            traces =
-                    new TraceSelector(
-                            ids,
-                            node.has("query") ? node.get("query").asText() : null,
-                            time(node, "start"),
-                            time(node, "end"));
-        }
+    static Redaction read(JsonNode node) {
         List<UUID> lists = new ArrayList<>();
         node.path("lists").forEach(list -> lists.add(UUID.fromString(list.asText())));
+        Redaction.Search search = Redaction.Search.OPEN;
+        if (node.path("searched").asBoolean()) {
+            boolean incomplete = node.path("searchIncomplete").asBoolean();
+            search = incomplete ? Redaction.Search.INCOMPLETE : Redaction.Search.COMPLETE;
+        }
         return new Redaction(
                 UUID.fromString(node.path("id").asText()),
                 new TenantId(node.path("tenant").asText()),
                 node.path("what").asText(),
-                traces,
+                node.has("query") || node.has("traceIds") ? readSelector(node) : null,
                 node.path("dryRun").asBoolean(),
                 time(node, "requested"),
-                node.has("recent") ? node.get("recent").asText() : null,
+                time(node, "rewritten"),
                 time(node, "hidden"),
                 time(node, "done"),
                 node.path("found").asLong(),
-                node.path("searched").asBoolean(),
+                search,
                 lists,
-                node.has("problem") ? node.get("problem").asText() : null);
+                node.path("erased").asBoolean(),
+                node.path("problem").textValue(),
+                node.path("waitingFor").textValue(),
+                node.path("warning").textValue());
+    }
+
+    /** Reads a selector; throws as {@link #read}. */
+    static TraceSelector readSelector(JsonNode node) {
+        List<TraceId> ids = new ArrayList<>();
+        node.path("traceIds").forEach(id -> ids.add(TraceId.fromHex(id.asText())));
+        return new TraceSelector(
+                ids, node.path("query").textValue(), time(node, "start"), time(node, "end"));
     }
 
     private static Instant time(JsonNode node, String key) {

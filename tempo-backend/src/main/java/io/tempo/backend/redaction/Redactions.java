@@ -6,7 +6,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.UnsupportedConditionException;
 import io.tempo.core.storage.lease.SharedState;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Clock;
@@ -15,45 +20,55 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
-/** Takes wishes that traces be gone, and says how far they are. Thread-safe. */
+/** Accepts redaction requests and reports their progress. Thread-safe. */
 public final class Redactions {
 
-    /** Where they are in the shared state. */
+    private static final Logger LOG = LoggerFactory.getLogger(Redactions.class);
+
+    /** Their field in the shared state. */
     private static final String KEY = "redactions";
 
-    /** For as long it is remembered that a redaction was done. */
-    static final Duration REMEMBERED = Duration.ofDays(90);
+    /** Finished redactions stay in the list for this long. */
+    private static final Duration REMEMBERED = Duration.ofDays(90);
 
-    /** So many can be under way at a time, of all tenants. */
-    static final int MOST = 100;
+    /** The limit of open redactions, over all tenants. */
+    private static final int MOST = 100;
 
     private final State state;
+    private final RedactionSelectors selectors;
     private final Clock clock;
 
     /** The state that the processes share. */
     public interface State {
 
-        /** The state as it is now. */
+        /** The current state. */
         ObjectNode read() throws IOException;
 
         /**
-         * Changes it.
+         * Changes the state.
          *
          * @param change may be called several times
          */
         void change(Consumer<ObjectNode> change) throws IOException;
     }
 
-    /** Wishes that go into a shared state. */
-    public Redactions(State state, Clock clock) {
+    /**
+     * Redactions in a shared state.
+     *
+     * @param objects the store of the blocks
+     */
+    public Redactions(State state, ObjectStore objects, Clock clock) {
         this.state = state;
+        this.selectors = new RedactionSelectors(objects);
         this.clock = clock;
     }
 
-    /** Wishes that the backend-scheduler of another process sees to. */
-    public static Redactions of(SharedState shared, Clock clock) {
+    /** Redactions that the backend-scheduler of another process carries out. */
+    public static Redactions of(SharedState shared, ObjectStore objects, Clock clock) {
         return new Redactions(
                 new State() {
                     @Override
@@ -66,55 +81,86 @@ public final class Redactions {
                         shared.update(change);
                     }
                 },
+                objects,
                 clock);
     }
 
     /**
-     * Asks for traces to be gone. The backend-scheduler sees it within seconds.
+     * Submits a redaction. The backend-scheduler sees it within seconds.
      *
      * @param dryRun whether the traces are only counted
-     * @throws IllegalStateException if too many redactions are under way
-     * @throws IOException if it cannot be written down; it may have been
+     * @param caller for the log
+     * @throws TooManyRedactionsException if the limit of open redactions is reached
+     * @throws IOException if the request cannot be stored; it may have been
      */
-    public Redaction submit(TenantId tenant, TraceSelector traces, boolean dryRun)
+    public Redaction submit(TenantId tenant, TraceSelector traces, boolean dryRun, String caller)
             throws IOException {
         Instant now = clock.instant();
         Redaction redaction = Redaction.of(tenant, traces, dryRun, now);
-        state.change(document -> add(document, redaction, now));
-        return redaction;
+        selectors.put(redaction, traces);
+        try {
+            state.change(document -> add(document, redaction, now));
+        } catch (TooManyRedactionsException | UnsupportedConditionException e) {
+            selectors.delete(redaction);
+            throw e;
+        }
+        LOG.info(
+                "redaction {} of tenant {} requested by {}: {}",
+                redaction.id(),
+                tenant,
+                caller,
+                redaction.what());
+        return redaction.withTraces(traces);
     }
 
     private static void add(ObjectNode document, Redaction redaction, Instant now) {
         List<Redaction> all = new ArrayList<>(read(document));
         all.removeIf(r -> r.done() != null && r.done().isBefore(now.minus(REMEMBERED)));
         if (all.stream().filter(r -> r.done() == null).count() >= MOST) {
-            throw new IllegalStateException(
-                    MOST + " redactions are under way: wait until one is done");
+            throw new TooManyRedactionsException(MOST);
         }
         all.add(redaction);
         write(all, document);
     }
 
     /**
-     * The redactions of a tenant, the newest first.
+     * The redactions of a tenant, newest first; open ones with their selectors.
      *
      * @throws IOException if the state cannot be read
      */
     public List<Redaction> of(TenantId tenant) throws IOException {
+        return matching(redaction -> redaction.tenant().equals(tenant));
+    }
+
+    /** One of the redactions {@linkplain #of(TenantId) of a tenant}. */
+    Optional<Redaction> find(TenantId tenant, String id) throws IOException {
+        return matching(r -> r.tenant().equals(tenant) && r.id().toString().equals(id)).stream()
+                .findAny();
+    }
+
+    private List<Redaction> matching(Predicate<Redaction> filter) throws IOException {
+        List<Redaction> all;
         try {
-            return read(state.read()).stream()
-                    .filter(redaction -> redaction.tenant().equals(tenant))
-                    .toList()
-                    .reversed();
+            all = read(state.read());
         } catch (IllegalArgumentException | DateTimeException e) {
             throw new IOException("the state of redactions is damaged: " + e.getMessage(), e);
         }
+        List<Redaction> found = new ArrayList<>();
+        for (Redaction redaction : all.reversed()) {
+            if (filter.test(redaction)) {
+                found.add(
+                        redaction.done() == null
+                                ? redaction.withTraces(selectors.get(redaction).orElse(null))
+                                : redaction);
+            }
+        }
+        return found;
     }
 
     /**
-     * Those in the shared state, the oldest first.
+     * The redactions in the shared state, oldest first.
      *
-     * @throws IllegalArgumentException or {@link DateTimeException}, if they are damaged
+     * @throws IllegalArgumentException or {@link DateTimeException}, if they are malformed
      */
     public static List<Redaction> read(JsonNode document) {
         List<Redaction> all = new ArrayList<>();
@@ -124,7 +170,7 @@ public final class Redactions {
         return all;
     }
 
-    /** Puts them into the shared state, in place of all that are there. */
+    /** Replaces the redactions in the shared state. */
     public static void write(List<Redaction> redactions, ObjectNode document) {
         ArrayNode array = document.putArray(KEY);
         redactions.forEach(redaction -> array.add(RedactionJson.write(redaction)));

@@ -5,7 +5,7 @@ import com.linecorp.armeria.client.Endpoint;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.JobResult;
+import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.GrpcClientConfig;
@@ -86,7 +86,7 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
         NextJobRequest request =
                 NextJobRequest.newBuilder()
                         .setWorkerId(worker)
-                        .setProtocol(JobCodec.PROTOCOL)
+                        .setProtocol(BlockJobCodec.PROTOCOL)
                         .build();
         Optional<NextJobResponse> job =
                 call(
@@ -100,17 +100,17 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
                                 throw e;
                             }
                         });
-        return job.isEmpty() ? Optional.empty() : Optional.of(JobCodec.decode(job.get()));
+        return job.isEmpty() ? Optional.empty() : Optional.of(BlockJobCodec.decode(job.get()));
     }
 
     @Override
     public boolean isWanted(UUID job) throws IOException {
-        return update(JobCodec.running(job));
+        return update(BlockJobCodec.running(job));
     }
 
     @Override
-    public boolean report(UUID job, JobResult result) throws IOException {
-        return update(JobCodec.encode(job, result));
+    public boolean report(UUID job, BlockJobResult result) throws IOException {
+        return update(BlockJobCodec.encode(job, result));
     }
 
     private boolean update(UpdateJobStatusRequest request) throws IOException {

@@ -4,7 +4,9 @@ import com.linecorp.armeria.common.grpc.GrpcSerializationFormats;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.grpc.GrpcService;
 
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.JobSource;
@@ -22,7 +24,7 @@ import java.util.UUID;
 import java.util.function.BooleanSupplier;
 
 /** The scheduler's side: answers workers that call. Thread-safe. */
-public final class SchedulerServer extends BackendSchedulerGrpc.BackendSchedulerImplBase {
+public final class SchedulerServer {
 
     private final JobSource jobs;
     private final BooleanSupplier works;
@@ -43,9 +45,20 @@ public final class SchedulerServer extends BackendSchedulerGrpc.BackendScheduler
      * @param works whether the scheduler gives out jobs; workers try another one if not
      */
     public static void register(ServerBuilder server, JobSource jobs, BooleanSupplier works) {
+        SchedulerServer calls = new SchedulerServer(jobs, works);
+        // Without SubmitRedaction, which is for users and has another role.
+        ServerServiceDefinition service =
+                ServerServiceDefinition.builder(BackendSchedulerGrpc.SERVICE_NAME)
+                        .addMethod(
+                                BackendSchedulerGrpc.getNextMethod(),
+                                ServerCalls.asyncUnaryCall(calls::next))
+                        .addMethod(
+                                BackendSchedulerGrpc.getUpdateJobMethod(),
+                                ServerCalls.asyncUnaryCall(calls::updateJob))
+                        .build();
         server.service(
                 GrpcService.builder()
-                        .addService(new SchedulerServer(jobs, works))
+                        .addService(service)
                         // Components speak nothing else.
                         .supportedSerializationFormats(GrpcSerializationFormats.PROTO)
                         .useBlockingTaskExecutor(true)
@@ -53,9 +66,8 @@ public final class SchedulerServer extends BackendSchedulerGrpc.BackendScheduler
                 Access.INTERNAL);
     }
 
-    @Override
-    public void next(NextJobRequest request, StreamObserver<NextJobResponse> worker) {
-        if (request.getProtocol() != JobCodec.PROTOCOL) {
+    private void next(NextJobRequest request, StreamObserver<NextJobResponse> worker) {
+        if (request.getProtocol() != BlockJobCodec.PROTOCOL) {
             worker.onError(
                     Status.FAILED_PRECONDITION
                             .withDescription(
@@ -68,7 +80,7 @@ public final class SchedulerServer extends BackendSchedulerGrpc.BackendScheduler
                 worker,
                 () -> {
                     Optional<BlockJob> job = jobs.next(request.getWorkerId());
-                    return job.map(JobCodec::encode)
+                    return job.map(BlockJobCodec::encode)
                             .orElseThrow(
                                     () ->
                                             Status.NOT_FOUND
@@ -77,8 +89,7 @@ public final class SchedulerServer extends BackendSchedulerGrpc.BackendScheduler
                 });
     }
 
-    @Override
-    public void updateJob(
+    private void updateJob(
             UpdateJobStatusRequest request, StreamObserver<UpdateJobStatusResponse> worker) {
         answer(
                 worker,
@@ -87,7 +98,7 @@ public final class SchedulerServer extends BackendSchedulerGrpc.BackendScheduler
                     boolean success =
                             request.getStatus() == JobStatus.JOB_STATUS_RUNNING
                                     ? jobs.isWanted(job)
-                                    : jobs.report(job, JobCodec.decode(request));
+                                    : jobs.report(job, BlockJobCodec.decode(request));
                     return UpdateJobStatusResponse.newBuilder().setSuccess(success).build();
                 });
     }

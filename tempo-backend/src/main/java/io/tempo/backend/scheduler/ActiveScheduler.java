@@ -1,9 +1,8 @@
 package io.tempo.backend.scheduler;
 
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.FoundTraces;
+import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobKind;
-import io.tempo.backend.job.JobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.core.block.BlockMeta;
@@ -49,25 +48,40 @@ final class ActiveScheduler {
     private final RedactionQueue redactions;
     private final long since;
     private final Retention retention;
-    private final SizeLimits sizes;
-    private final ClockWatch clock;
-    private long retainedAt;
-    private boolean retained;
+    private final RetentionHolds holds;
+    private final ExpiredBlocks expired;
+    private final DiskSpace disk;
     private volatile boolean ready;
 
     /** When the worker of a job was last heard of; none for jobs that the last holder gave out. */
     private final Map<UUID, Long> heardOf = new ConcurrentHashMap<>();
 
-    ActiveScheduler(Ledger ledger, SchedulerContext context, FinishedJobs finished) {
+    ActiveScheduler(
+            Ledger ledger,
+            SchedulerContext context,
+            FinishedJobs finished,
+            LocalRedactions local,
+            BackendScheduler.Refresh refresh) {
         this.ledger = ledger;
         this.context = context;
         this.finished = finished;
-        this.committer = new Committer(ledger, context);
-        this.clock = new ClockWatch(context.time());
-        this.merges = new MergeQueue(context, clock);
-        this.retention = new Retention(ledger, context);
-        this.sizes = new SizeLimits(ledger, context);
-        this.redactions = new RedactionQueue(ledger, context, context.recent());
+        this.expired = new ExpiredBlocks(ledger, context, this);
+        this.committer = new Committer(ledger, context, expired);
+        this.holds = new RetentionHolds(ledger, context);
+        this.merges = new MergeQueue(context, holds);
+        this.redactions =
+                new RedactionQueue(
+                        new RedactionRun.Parts(
+                                ledger,
+                                context,
+                                expired,
+                                new BlockDeleter(ledger, context, expired),
+                                local,
+                                new OtherProcesses(ledger, context),
+                                refresh,
+                                this));
+        this.retention = new Retention(ledger, context, expired, holds, redactions);
+        this.disk = new DiskSpace(ledger, context, expired);
         this.since = context.time().nanos();
     }
 
@@ -102,8 +116,8 @@ final class ActiveScheduler {
         for (MergeQueue.Merge merge = merges.next(ledger.state());
                 merge != null;
                 merge = merges.next(ledger.state())) {
-            long bytes = merge.inputs().stream().mapToLong(SizeLimits::bytes).sum();
-            if (sizes.haveRoomFor(bytes) && isFree(merge.tenant(), merge.inputs())) {
+            if (disk.hasRoomFor(RetentionPlan.bytes(merge.inputs()))
+                    && isFree(merge.tenant(), merge.inputs(), JobKind.COMPACTION)) {
                 return Optional.of(begin(merge, worker));
             }
             context.metrics().dropped(merge.tenant(), merge.kind());
@@ -114,38 +128,25 @@ final class ActiveScheduler {
 
     private Optional<BlockJob> nextRedaction(String worker) throws IOException {
         Set<UUID> excluded = ledger.state().excluded(context.time().now());
-        for (RedactionQueue.Search search = redactions.next(excluded);
-                search != null;
-                search = redactions.next(excluded)) {
-            Redaction redaction = search.redaction();
-            List<BlockMeta> block = List.of(search.block());
-            if (isFree(redaction.tenant(), block)) {
-                return Optional.of(
-                        begin(
-                                new BlockJob(
-                                        UUID.randomUUID(),
-                                        JobKind.REDACTION,
-                                        redaction.tenant(),
-                                        block,
-                                        UUID.randomUUID(),
-                                        drop(redaction, search.block())),
-                                worker,
-                                redaction.id()));
+        for (RedactionQueue.Step step = redactions.next(excluded);
+                step != null;
+                step = redactions.next(excluded)) {
+            TenantId tenant = step.redaction().tenant();
+            List<BlockMeta> block = List.of(step.block());
+            if (isFree(tenant, block, JobKind.REDACTION)) {
+                BlockJob job =
+                        new BlockJob(
+                                UUID.randomUUID(),
+                                JobKind.REDACTION,
+                                tenant,
+                                block,
+                                UUID.randomUUID(),
+                                step.operation());
+                return Optional.of(begin(job, worker, step.redaction().id()));
             }
-            excluded.add(search.block().blockId());
+            excluded.add(step.block().blockId());
         }
         return Optional.empty();
-    }
-
-    private BlockJob.Drop drop(Redaction redaction, BlockMeta block) {
-        if (redaction.searched()) {
-            return new BlockJob.Drop(new FoundTraces(redaction.lists()), false);
-        }
-        if (!redaction.isSearching()) {
-            return new BlockJob.Drop(redaction.traces(), redaction.dryRun());
-        }
-        List<BlockMeta> live = context.blocks().blocks(redaction.tenant()).live();
-        return BlockJob.Drop.search(redaction.traces(), block, live);
     }
 
     private BlockJob begin(MergeQueue.Merge merge, String worker) throws IOException {
@@ -156,7 +157,7 @@ final class ActiveScheduler {
                         merge.tenant(),
                         merge.inputs(),
                         RewrittenBlocks.id(merge.asOf()),
-                        merge.expired() == null ? null : new BlockJob.Drop(merge.expired(), false)),
+                        merge.operation()),
                 worker,
                 null);
     }
@@ -171,12 +172,13 @@ final class ActiveScheduler {
     }
 
     /** Whether blocks are still there, and may be replaced. */
-    private boolean isFree(TenantId tenant, List<BlockMeta> blocks) throws IOException {
+    private boolean isFree(TenantId tenant, List<BlockMeta> blocks, JobKind kind)
+            throws IOException {
         Set<UUID> busy = ledger.state().busy();
         for (BlockMeta block : blocks) {
             UUID id = block.blockId();
             if (busy.contains(id)
-                    || !isLive(tenant, id)
+                    || !exists(tenant, id, kind)
                     || (block.compactionLevel() == 0 && isFlagged(tenant, id))) {
                 return false;
             }
@@ -184,8 +186,10 @@ final class ActiveScheduler {
         return true;
     }
 
-    private boolean isLive(TenantId tenant, UUID block) throws IOException {
-        if (context.store().has(tenant, block, BlockStore.META)) {
+    /** Whether a block is live. A redaction covers expired blocks, too: they may be restored. */
+    private boolean exists(TenantId tenant, UUID block, JobKind kind) throws IOException {
+        if (context.store().has(tenant, block, BlockStore.META)
+                || (kind == JobKind.REDACTION && expired.read(tenant, block).isPresent())) {
             return true;
         }
         context.blocks().update(tenant, List.of(), Set.of(block), List.of(), Set.of());
@@ -215,7 +219,7 @@ final class ActiveScheduler {
     // ---- results ----
 
     /** As {@link JobSource#report}. */
-    boolean report(UUID id, JobResult result) throws IOException {
+    boolean report(UUID id, BlockJobResult result) throws IOException {
         Optional<Commit> commit = Optional.empty();
         synchronized (this) {
             RunningJob job = ledger.state().job(id).orElse(null);
@@ -223,17 +227,17 @@ final class ActiveScheduler {
                 return ledger.state().hasCommit(id) || finished.hasSucceeded(id);
             }
             switch (result) {
-                case JobResult.Rewritten(BlockMeta block) -> {
+                case BlockJobResult.Rewritten(BlockMeta block) -> {
                     commit = begin(new Commit(job, block));
                     if (commit.isEmpty()) {
                         return false;
                     }
                 }
-                case JobResult.Unchanged(long found) -> unchanged(job, found);
-                case JobResult.Damaged(UUID input, String reason) ->
+                case BlockJobResult.Unchanged(long found) -> unchanged(job, found);
+                case BlockJobResult.Damaged(UUID input, String reason) ->
                         fail(job, List.of(input), "block " + input + " cannot be read: " + reason);
-                case JobResult.Failed(String reason) -> fail(job, job.inputs(), reason);
-                case JobResult.Returned _ -> giveBack(job);
+                case BlockJobResult.Failed(String reason) -> fail(job, job.inputs(), reason);
+                case BlockJobResult.Returned _ -> giveBack(job);
             }
         }
         commit.ifPresent(this::finish);
@@ -252,7 +256,7 @@ final class ActiveScheduler {
             return Optional.empty();
         }
         for (UUID input : job.inputs()) {
-            if (!isLive(job.tenant(), input)) {
+            if (!exists(job.tenant(), input, job.kind())) {
                 fail(job, List.of(), "block " + input + " has vanished in the meantime");
                 return Optional.empty();
             }
@@ -267,13 +271,13 @@ final class ActiveScheduler {
                 state ->
                         state.committing(commit)
                                 .with(job.redaction(), r -> r.withFound(Math.max(1, found))));
-        job.inputs().forEach(input -> redactions.isClean(job.redaction(), input));
+        redactions.markClean(job.redaction(), job.output());
         redactions.replaced(job.inputs(), job.output());
         return Optional.of(commit);
     }
 
-    private long traces(RunningJob job) {
-        return context.blocks().blocks(job.tenant()).live().stream()
+    private long traces(RunningJob job) throws IOException {
+        return expired.withLive(job.tenant()).stream()
                 .filter(block -> job.inputs().contains(block.blockId()))
                 .mapToLong(BlockMeta::totalObjects)
                 .sum();
@@ -289,7 +293,7 @@ final class ActiveScheduler {
                                         .with(job.redaction(), r -> withFound(r, job, found)));
         for (UUID input : job.inputs()) {
             if (job.redaction() != null) {
-                redactions.isClean(job.redaction(), input);
+                redactions.markClean(job.redaction(), input);
             } else {
                 merges.partlyExpired().isClean(input, job.began());
             }
@@ -298,7 +302,8 @@ final class ActiveScheduler {
     }
 
     private static Redaction withFound(Redaction redaction, RunningJob job, long found) {
-        Redaction listed = redaction.isSearching() ? redaction.withList(job.output()) : redaction;
+        // Outside a dry run, only searches report traces without rewriting a block.
+        Redaction listed = redaction.withList(job.output());
         return redaction.dryRun() ? listed.withFound(found) : listed;
     }
 
@@ -371,9 +376,8 @@ final class ActiveScheduler {
 
     /** Gives up jobs whose workers are gone, and finishes what could not be finished before. */
     void maintain() throws IOException {
-        if (ledger.state().retentionSince() == null) {
-            Instant first = context.time().now();
-            ledger.change(state -> state.withRetentionSince(first));
+        if (ledger.state().retention().since() == null) {
+            spareBlocksBefore(context.time().now());
         }
         giveUpLostJobs();
         ledger.state().commits().forEach(this::finish);
@@ -384,28 +388,32 @@ final class ActiveScheduler {
         context.metrics().watch(ledger.state(), context.blocks().tenants(), now);
     }
 
-    /** Goes on with redactions. */
-    void redact(BackendScheduler.Refresh refresh) throws IOException {
-        redactions.maintain(refresh);
+    /** Exempts the blocks that end before a time from the default retention. */
+    void spareBlocksBefore(Instant time) throws IOException {
+        Instant before = ledger.state().retention().since();
+        if (before == null || time.isAfter(before)) {
+            ledger.change(state -> state.with(state.retention().withSince(time)));
+        }
+    }
+
+    /** Advances the open redactions. */
+    void redact() throws IOException {
+        redactions.maintain();
     }
 
     /** Deletes blocks if the disk is nearly full. */
     void makeRoom() throws IOException {
-        sizes.makeRoom();
+        disk.makeRoom();
     }
 
-    /** Lets go of blocks that are too many, and of old ones if it is time to. */
+    /** Makes a pass of retention. */
     void retain() throws IOException {
-        sizes.keep();
-        boolean due =
-                !retained
-                        || context.time()
-                                .hasPassed(context.settings().retentionInterval(), retainedAt);
-        if (clock.isSteady() && due) {
-            retention.run();
-            retained = true;
-            retainedAt = context.time().nanos();
-        }
+        retention.run();
+    }
+
+    /** The text of the status page. */
+    String status() {
+        return SchedulerStatusPage.of(context, ledger.state(), finished, expired, holds);
     }
 
     private synchronized void giveUpLostJobs() throws IOException {

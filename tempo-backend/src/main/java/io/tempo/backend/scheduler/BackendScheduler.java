@@ -9,13 +9,14 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.JobResult;
+import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.redaction.Redactions;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.StorageConfig;
+import io.tempo.core.config.schema.HostName;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
 import io.tempo.core.storage.ThreadPools;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executors;
@@ -64,6 +66,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     private final SchedulerContext context;
     private final Refresh refresh;
     private final SharedState shared;
+    private final Redactions.State state = new StateAccess();
+    private final LocalRedactions local;
     private final FinishedJobs finished;
     private final ScheduledExecutorService leaseKeeper;
     private final ScheduledExecutorService maintainer;
@@ -76,6 +80,12 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     /** Why the lease could not be had last; "" if nothing was wrong. */
     private volatile String problem = "";
+
+    /** When this process last reported to the lease holder; for the maintenance thread. */
+    private Instant reportedAt = Instant.MIN;
+
+    /** Why that failed; "" if it did not. */
+    private String reportProblem = "";
 
     /** Brings the list of blocks up to date. */
     @FunctionalInterface
@@ -111,7 +121,10 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                         new Time(clock, System::nanoTime),
                         new SchedulerMetrics(registry),
                         recent,
-                        disk(config.storage().trace())),
+                        disk(config.storage().trace()),
+                        HostName.get()
+                                + ":"
+                                + config.liveStore().wal().path().toAbsolutePath().normalize()),
                 name,
                 refresh);
         Gauge.builder("tempo_backend_scheduler_active", this, s -> s.isActive() ? 1 : 0)
@@ -134,6 +147,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                         name,
                         context.time().clock(),
                         context.time().nanoTime());
+        this.local = new LocalRedactions(context, refresh);
         this.finished = new FinishedJobs(context.settings().rememberedJobs());
         this.leaseKeeper = thread("backend-scheduler-lease");
         this.maintainer = thread("backend-scheduler");
@@ -215,7 +229,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     private void takeOver(Lease lease) throws IOException {
         try {
-            active = new ActiveScheduler(new Ledger(lease), context, finished);
+            active = new ActiveScheduler(new Ledger(lease), context, finished, local, refresh);
             LOG.info("this process looks after the blocks from now on");
         } catch (IOException e) {
             lease.close();
@@ -230,7 +244,10 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         }
         try {
             now.maintain();
-            if (isTempoAtWork()) {
+            if (context.settings().monolithic()) {
+                local.register(state, now.ledger().document());
+            }
+            if (isTempoAtWork(now)) {
                 now.setReady(false);
             } else if (!now.isReady()) {
                 refresh.run();
@@ -244,16 +261,35 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         }
     }
 
-    /** People wait for redactions. */
+    /** Advances redactions; runs often because users wait for them. */
     void redact() {
         ActiveScheduler now = active;
-        if (now == null || !now.isReady()) {
+        if (now == null) {
+            reportToLeaseHolder();
+        } else if (now.isReady()) {
+            try {
+                now.redact();
+            } catch (IOException e) {
+                LOG.warn("advancing redactions failed, will retry: {}", e.getMessage());
+            }
+        }
+    }
+
+    private void reportToLeaseHolder() {
+        Instant now = context.time().monotonic();
+        if (!context.settings().monolithic() || now.isBefore(reportedAt.plus(Lease.RENEWAL))) {
             return;
         }
+        reportedAt = now;
         try {
-            now.redact(refresh);
+            local.report(state);
+            reportProblem = "";
         } catch (IOException e) {
-            LOG.warn("redactions go on later: {}", e.getMessage());
+            String reason = String.valueOf(e.getMessage());
+            if (!reason.equals(reportProblem)) {
+                LOG.warn("redactions may not cover this process's recent spans: {}", reason);
+            }
+            reportProblem = reason;
         }
     }
 
@@ -269,9 +305,15 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         }
     }
 
-    private boolean isTempoAtWork() throws IOException {
+    private boolean isTempoAtWork(ActiveScheduler now) throws IOException {
         boolean before = paused;
-        paused = TempoScheduler.isAtWork(context.store().objects(), context.time().now());
+        Optional<Instant> seen = TempoScheduler.lastSeen(context.store().objects());
+        Instant silentSince = context.time().now().minus(TempoScheduler.SILENCE);
+        paused = seen.filter(silentSince::isBefore).isPresent();
+        if (seen.isPresent() && !paused) {
+            // Tempo may only be down, and its retention may be longer than the default.
+            now.spareBlocksBefore(seen.get());
+        }
         if (paused && !before) {
             LOG.warn("blocks are left as they are: {}", PAUSED);
         }
@@ -287,12 +329,19 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     }
 
     @Override
+    public boolean hasUrgentWork() {
+        ActiveScheduler now = active;
+        return now != null
+                && now.ledger().state().openRedactions().stream().anyMatch(r -> r.hidden() == null);
+    }
+
+    @Override
     public boolean isWanted(UUID job) throws IOException {
         return active().isWanted(job);
     }
 
     @Override
-    public boolean report(UUID job, JobResult result) throws IOException {
+    public boolean report(UUID job, BlockJobResult result) throws IOException {
         return active().report(job, result);
     }
 
@@ -306,26 +355,28 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     // ---- people ----
 
-    /** Takes redactions, whether this process looks after the blocks or another one. */
+    /** Accepts redactions, whether or not this process has the lease. */
     public Redactions redactions() {
-        return new Redactions(
-                new Redactions.State() {
-                    @Override
-                    public ObjectNode read() throws IOException {
-                        return shared.state();
-                    }
+        return new Redactions(state, context.store().objects(), context.time().clock());
+    }
 
-                    @Override
-                    public void change(Consumer<ObjectNode> change) throws IOException {
-                        ActiveScheduler now = active;
-                        if (now == null) {
-                            shared.update(change);
-                        } else {
-                            now.ledger().changeDocument(change);
-                        }
-                    }
-                },
-                context.time().clock());
+    /** Changes the shared state through the lease while this process has it. */
+    private final class StateAccess implements Redactions.State {
+
+        @Override
+        public ObjectNode read() throws IOException {
+            return shared.state();
+        }
+
+        @Override
+        public void change(Consumer<ObjectNode> change) throws IOException {
+            ActiveScheduler now = active;
+            if (now == null) {
+                shared.update(change);
+            } else {
+                now.ledger().changeDocument(change);
+            }
+        }
     }
 
     /** Adds {@code /status/backendscheduler}. */
@@ -348,8 +399,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     public String status() {
         ActiveScheduler now = active;
         if (now != null) {
-            return (paused ? "Blocks are left as they are: " + PAUSED + "\n\n" : "")
-                    + StatusText.of(context, now.ledger().state(), finished);
+            return (paused ? "Blocks are left as they are: " + PAUSED + "\n\n" : "") + now.status();
         }
         try {
             return "Another process looks after the blocks: "
@@ -367,10 +417,22 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         leaseKeeper.shutdownNow();
         ThreadPools.awaitEnd(maintainer, LOG, "a change of blocks");
         ThreadPools.awaitEnd(leaseKeeper, LOG, "a renewal of the lease");
+        deregister();
         ActiveScheduler last = active;
         active = null;
         if (last != null) {
             last.ledger().close();
+        }
+    }
+
+    private void deregister() {
+        // A store that is failing would only delay the shutdown.
+        if (context.settings().monolithic() && problem.isEmpty() && reportProblem.isEmpty()) {
+            try {
+                local.deregister(state);
+            } catch (IOException e) {
+                LOG.warn("the next redaction will wait for this process: {}", e.getMessage());
+            }
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.tempo.backend.scheduler;
 
+import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.model.TenantId;
 
 import java.time.Duration;
@@ -14,8 +15,9 @@ import java.util.UUID;
  */
 record BlockFailure(TenantId tenant, UUID block, int failures, Instant until, String reason) {
 
-    private static final Duration FIRST = Duration.ofMinutes(1);
     private static final Duration LONGEST = Duration.ofDays(1);
+    private static final BackoffConfig WAITS =
+            BackoffConfig.endless(Duration.ofMinutes(1), LONGEST);
 
     /**
      * After one more failure.
@@ -25,13 +27,7 @@ record BlockFailure(TenantId tenant, UUID block, int failures, Instant until, St
     static BlockFailure after(
             BlockFailure before, TenantId tenant, UUID block, Instant now, String reason) {
         int failures = before == null ? 1 : before.failures + 1;
-        Duration wait = FIRST.multipliedBy(1L << Math.min(failures - 1, 20));
-        return new BlockFailure(
-                tenant,
-                block,
-                failures,
-                now.plus(wait.compareTo(LONGEST) < 0 ? wait : LONGEST),
-                reason);
+        return new BlockFailure(tenant, block, failures, now.plus(WAITS.after(failures)), reason);
     }
 
     /** Whether jobs leave the block alone; also false once the clock has been set back. */

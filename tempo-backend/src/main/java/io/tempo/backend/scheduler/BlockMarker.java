@@ -14,31 +14,34 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Takes blocks out of the live ones, in the store and in this process' list. */
+/** Marks blocks as compacted for good, in the store and in this process's block list. */
 final class BlockMarker {
 
     private final Ledger ledger;
     private final SchedulerContext context;
+    private final ExpiredBlocks expired;
 
-    BlockMarker(Ledger ledger, SchedulerContext context) {
+    BlockMarker(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
         this.ledger = ledger;
         this.context = context;
+        this.expired = expired;
     }
 
     /**
      * Marks blocks as compacted; may be repeated.
      *
-     * @param added published blocks that take their place
+     * @param added published blocks that replace them
      * @throws IOException if one could not be marked; those before it are
      */
     void replace(TenantId tenant, Collection<UUID> blocks, List<BlockMeta> added)
             throws IOException {
         for (UUID block : blocks) {
             ledger.check();
+            expired.removeMarker(tenant, block);
             try {
                 context.store().markCompacted(tenant, block);
             } catch (NoSuchObjectException marked) {
-                // That was done before.
+                // Already marked.
             }
         }
         Instant now = context.time().now();

@@ -1,26 +1,31 @@
 package io.tempo.backend.scheduler;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 
 /**
- * Lets written blocks take the place of others: publishes the one, marks the others as compacted.
+ * Replaces the inputs of a job: publishes the new block, then marks the inputs as compacted.
  *
- * <p>A commit stays in the ledger until all of that is done, and its blocks are left alone as long.
- * So whoever goes on with it, after a failure or a crash at any point, may do all of it again.
+ * <p>A commit stays in the ledger, and its blocks stay busy, until all steps are done. Every step
+ * can be repeated after a failure or a crash.
  */
 final class Committer {
 
     private final Ledger ledger;
     private final SchedulerContext context;
+    private final ExpiredBlocks expired;
     private final BlockMarker marker;
 
-    Committer(Ledger ledger, SchedulerContext context) {
+    Committer(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
         this.ledger = ledger;
         this.context = context;
-        this.marker = new BlockMarker(ledger, context);
+        this.expired = expired;
+        this.marker = new BlockMarker(ledger, context, expired);
     }
 
     /**
@@ -33,16 +38,31 @@ final class Committer {
         if (!ledger.state().commits().contains(commit)) {
             return false;
         }
-        BlockMeta block = commit.block();
-        if (block != null) {
+        RunningJob job = commit.job();
+        List<BlockMeta> added = List.of();
+        if (commit.block() != null) {
+            Optional<ExpiredBlocks.Expiry> expiry = expiry(job);
             ledger.check();
-            context.store().publish(block);
+            if (expiry.isPresent()) {
+                expired.publish(job.tenant(), commit.block(), expiry.get());
+            } else {
+                context.store().publish(commit.block());
+                added = List.of(commit.block());
+            }
         }
-        marker.replace(
-                commit.job().tenant(),
-                commit.job().inputs(),
-                block == null ? List.of() : List.of(block));
+        marker.replace(job.tenant(), job.inputs(), added);
         ledger.change(state -> state.without(commit));
         return true;
+    }
+
+    /** A redaction rewrites expired blocks, too. The new block is then expired in the same way. */
+    private Optional<ExpiredBlocks.Expiry> expiry(RunningJob job) throws IOException {
+        UUID input = job.inputs().getFirst();
+        if (job.redaction() == null || context.store().has(job.tenant(), input, BlockStore.META)) {
+            return Optional.empty();
+        }
+        Optional<ExpiredBlocks.Expiry> ofInput = expired.read(job.tenant(), input);
+        // An earlier attempt may have moved the marker already.
+        return ofInput.isPresent() ? ofInput : expired.read(job.tenant(), job.output());
     }
 }

@@ -32,6 +32,11 @@ final class Ledger {
         return state;
     }
 
+    /** A copy of the document that contains the state, as last read or written. */
+    ObjectNode document() {
+        return lease.state();
+    }
+
     /**
      * Changes the state.
      *

@@ -1,5 +1,6 @@
 package io.tempo.backend.scheduler;
 
+import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.JobKind;
 import io.tempo.core.block.BlockMeta;
@@ -29,7 +30,7 @@ import java.util.UUID;
 final class MergeQueue {
 
     private final SchedulerContext context;
-    private final ClockWatch clock;
+    private final RetentionHolds holds;
     private final Deque<Merge> waiting = new ArrayDeque<>();
 
     /** Blocks of received data that may be merged. */
@@ -53,6 +54,10 @@ final class MergeQueue {
         JobKind kind() {
             return inputs.size() == 1 && expired != null ? JobKind.RETENTION : JobKind.COMPACTION;
         }
+
+        BlockJob.Operation operation() {
+            return expired == null ? new BlockJob.Merge() : new BlockJob.Drop(expired);
+        }
     }
 
     /** What a tenant's blocks have to offer. */
@@ -68,9 +73,9 @@ final class MergeQueue {
         }
     }
 
-    MergeQueue(SchedulerContext context, ClockWatch clock) {
+    MergeQueue(SchedulerContext context, RetentionHolds holds) {
         this.context = context;
-        this.clock = clock;
+        this.holds = holds;
     }
 
     PartlyExpired partlyExpired() {
@@ -126,7 +131,7 @@ final class MergeQueue {
         Set<UUID> excluded = state.excluded(context.time().now());
         List<Offer> offers = new ArrayList<>();
         for (TenantId tenant : context.blocks().tenants()) {
-            Offer offer = offer(tenant, excluded, state.retentionSince());
+            Offer offer = offer(tenant, excluded, state.retention().since());
             context.metrics().outstanding(tenant, offer.inputs());
             offers.add(offer);
         }
@@ -162,8 +167,7 @@ final class MergeQueue {
             limits = limits.withWindow(policy.window());
         }
         Instant now = context.time().now();
-        // With a clock that is not to be trusted, no trace has expired yet.
-        Instant asOf = clock.isSteady() ? now : Instant.EPOCH;
+        Instant asOf = holds.trustedTime(tenant, policy);
         List<Merge> merges = new ArrayList<>();
         Set<BlockMeta> merged = new HashSet<>();
         for (List<BlockMeta> inputs : MergeSelection.select(free, limits, retentionSince, now)) {

@@ -1,5 +1,6 @@
 package io.tempo.backend.scheduler;
 
+import io.tempo.backend.redaction.Redaction;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockStore;
 
@@ -40,7 +41,10 @@ final class Orphans {
         BlockStore store = context.store();
         Set<UUID> now = store.remains(tenant, context.time().now().minus(AGE));
         now.removeAll(ledger.state().busy());
-        ledger.state().redactions().forEach(redaction -> now.removeAll(redaction.lists()));
+        for (Redaction redaction : ledger.state().openRedactions()) {
+            now.remove(redaction.id());
+            redaction.lists().forEach(now::remove);
+        }
         Set<UUID> before = found.getOrDefault(tenant, Set.of());
         found.put(tenant, now);
         for (UUID block : now) {

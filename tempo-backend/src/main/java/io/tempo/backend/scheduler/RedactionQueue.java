@@ -1,241 +1,184 @@
 package io.tempo.backend.scheduler;
 
-import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
-import io.tempo.backend.scheduler.BackendScheduler.Refresh;
+import io.tempo.backend.redaction.RedactionSelectors;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.model.TraceId;
-import io.tempo.core.storage.blocks.CompactedBlock;
-import io.tempo.core.storage.blocks.TenantBlocks;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
-import java.time.Instant;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
- * Finds the blocks that traces have to go from, and sees when nothing is left of them.
- *
- * <p>Which blocks are known to be without the traces is not written down: after a change of the
- * scheduler they are searched again. Thread-safe.
+ * The open redactions: hands out their jobs, takes the results, and begins and ends their
+ * {@linkplain RedactionRun runs}. {@link #maintain} is for one thread; the rest is thread-safe.
  */
 final class RedactionQueue {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedactionQueue.class);
 
+    private final RedactionRun.Parts parts;
     private final Ledger ledger;
     private final SchedulerContext context;
-    private final RecentSpans recent;
+    private final RedactionSelectors selectors;
+    private final Map<UUID, RedactionRun> runs = new ConcurrentHashMap<>();
 
-    /** Blocks without the traces of each redaction. */
-    private final Map<UUID, Set<UUID>> clean = new HashMap<>();
+    /** A job that a redaction needs. */
+    record Step(Redaction redaction, BlockMeta block, BlockJob.Operation operation) {}
 
-    /** Redactions whose queries were parsed. */
-    private final Set<UUID> understood = ConcurrentHashMap.newKeySet();
-
-    /** Redactions whose recent spans were in stored blocks before these were last listed. */
-    private final Set<UUID> settled = ConcurrentHashMap.newKeySet();
-
-    /** A block that may have traces which have to go. */
-    record Search(Redaction redaction, BlockMeta block) {}
-
-    RedactionQueue(Ledger ledger, SchedulerContext context, RecentSpans recent) {
-        this.ledger = ledger;
-        this.context = context;
-        this.recent = recent;
-    }
-
-    private List<Redaction> open() {
-        return ledger.state().redactions().stream().filter(r -> r.done() == null).toList();
-    }
-
-    private List<BlockMeta> live(TenantId tenant) {
-        return context.blocks().blocks(tenant).live();
+    RedactionQueue(RedactionRun.Parts parts) {
+        this.parts = parts;
+        this.ledger = parts.ledger();
+        this.context = parts.context();
+        this.selectors = new RedactionSelectors(context.store().objects());
     }
 
     /**
-     * The next block to be searched; null if there is none for now.
+     * The next job; null if there is none for now.
      *
-     * @param excluded blocks that nothing can be done to for now
+     * @param excluded blocks that cannot be in a job now
      */
-    synchronized Search next(Set<UUID> excluded) {
-        for (Redaction redaction : open()) {
-            if (!understood.contains(redaction.id())
-                    || (redaction.isSearching() && !settled.contains(redaction.id()))) {
-                continue; // of whole traces, which are there only once recent spans are stored
-            }
-            Set<UUID> known = clean(redaction);
-            for (BlockMeta block : live(redaction.tenant())) {
-                if (!known.contains(block.blockId()) && !excluded.contains(block.blockId())) {
-                    return new Search(redaction, block);
-                }
+    Step next(Set<UUID> excluded) throws IOException {
+        for (Redaction redaction : ledger.state().openRedactions()) {
+            RedactionRun run = runs.get(redaction.id());
+            BlockMeta block = run == null ? null : run.nextBlock(redaction, excluded).orElse(null);
+            if (block != null) {
+                return new Step(redaction, block, run.operation(redaction, block));
             }
         }
         return null;
     }
 
-    private Set<UUID> clean(Redaction redaction) {
-        return clean.computeIfAbsent(redaction.id(), id -> new HashSet<>());
+    /**
+     * Records that a redaction's job is done with a block. Jobs of an earlier lease holder count as
+     * well: a redaction takes its next step only when it has no jobs.
+     */
+    void markClean(UUID redaction, UUID block) {
+        RedactionRun run = runs.get(redaction);
+        if (run != null) {
+            run.clean().add(block);
+        }
     }
 
-    /** A block has nothing of the traces, or is about to be replaced by one without them. */
-    synchronized void isClean(UUID redaction, UUID block) {
-        clean.computeIfAbsent(redaction, id -> new HashSet<>()).add(block);
-    }
-
-    /** A block has taken the place of others: it has nothing that they did not have. */
-    synchronized void replaced(Collection<UUID> inputs, UUID output) {
-        for (Set<UUID> blocks : clean.values()) {
-            if (blocks.containsAll(inputs)) {
-                blocks.add(output);
+    /** A block has replaced others; it is clean if all of them were. */
+    void replaced(Collection<UUID> inputs, UUID output) {
+        for (RedactionRun run : runs.values()) {
+            if (run.clean().containsAll(inputs)) {
+                run.clean().add(output);
             }
         }
     }
 
-    // ---- now and then, by one thread ----
+    /** Whether traces of the tenant are being removed. */
+    boolean isOpen(TenantId tenant) {
+        return removals(tenant).findAny().isPresent();
+    }
+
+    /** Whether restoring a block cannot bring back traces that were reported as removed. */
+    boolean allowsRestoring(TenantId tenant, UUID block) {
+        return removals(tenant)
+                .filter(redaction -> redaction.rewritten() != null)
+                .map(redaction -> runs.get(redaction.id()))
+                .allMatch(run -> run != null && run.clean().contains(block));
+    }
+
+    private Stream<Redaction> removals(TenantId tenant) {
+        return ledger.state().openRedactions().stream()
+                .filter(redaction -> redaction.tenant().equals(tenant) && !redaction.dryRun());
+    }
 
     /**
-     * Goes on with what needs no worker.
+     * Advances all open redactions.
      *
-     * @param refresh lists the blocks anew
-     * @throws IOException if it cannot be written down
+     * @throws IOException if the scheduler's state cannot be written
      */
-    void maintain(Refresh refresh) throws IOException {
-        List<Redaction> open = open();
-        List<UUID> ids = open.stream().map(Redaction::id).toList();
-        synchronized (this) {
-            clean.keySet().retainAll(ids);
+    void maintain() throws IOException {
+        List<Redaction> open = ledger.state().openRedactions();
+        runs.keySet().retainAll(open.stream().map(Redaction::id).toList());
+        parts.local().retain(open);
+        if (open.isEmpty()) {
+            parts.others().idle();
         }
-        understood.retainAll(ids);
-        settled.retainAll(ids);
         for (Redaction redaction : open) {
+            String obstacle;
             try {
-                if (isUnderstood(redaction)) {
-                    maintain(redaction, refresh);
-                }
+                obstacle = advance(redaction).orElse(null);
             } catch (IOException e) {
-                LOG.warn("redaction {} goes on later: {}", redaction.id(), e.getMessage());
+                obstacle = "a step failed, will retry: " + e.getMessage();
+            }
+            showObstacle(redaction, obstacle);
+        }
+    }
+
+    private void showObstacle(Redaction redaction, String obstacle) throws IOException {
+        if (!Objects.equals(obstacle, redaction.waitingFor())) {
+            change(redaction, r -> r.withWaitingFor(obstacle));
+            if (obstacle != null) {
+                LOG.info("redaction {} is waiting: {}", redaction.id(), obstacle);
             }
         }
     }
 
-    /** Whether this version understands the query, which another one may have accepted. */
-    private boolean isUnderstood(Redaction redaction) throws IOException {
-        if (understood.contains(redaction.id())) {
-            return true;
+    private Optional<String> advance(Redaction redaction) throws IOException {
+        RedactionRun run = runs.get(redaction.id());
+        if (redaction.erased()) {
+            deleteOwnObjects(redaction);
+            change(redaction, r -> r.doneAt(context.time().now()));
+            LOG.info("redaction {} is done: {} traces", redaction.id(), redaction.found());
+        } else if (run != null) {
+            return run.advance(redaction);
+        } else {
+            begin(redaction);
+        }
+        return Optional.empty();
+    }
+
+    private void begin(Redaction redaction) throws IOException {
+        TraceSelector traces = selectors.get(redaction).orElse(null);
+        if (traces == null) {
+            fail(redaction, "its ids or its query are missing from the store; submit it again");
+            return;
         }
         try {
-            redaction.traces().checkQuery();
+            traces.checkQuery();
         } catch (IllegalArgumentException e) {
-            String problem = "this version does not understand it: " + e.getMessage();
-            change(redaction, r -> r.failedAt(context.time().now(), problem));
-            LOG.warn("redaction {} is given up: {}", redaction.id(), problem);
-            return false;
-        }
-        understood.add(redaction.id());
-        return true;
-    }
-
-    private void maintain(Redaction redaction, Refresh refresh) throws IOException {
-        if (redaction.recent() == null) {
-            String mark = recent.mark(redaction.tenant());
-            change(redaction, r -> r.withRecent(mark));
+            fail(redaction, "this version does not understand it: " + e.getMessage());
             return;
         }
-        if (!settled.contains(redaction.id())) {
-            if (!recent.areStored(redaction.tenant(), redaction.recent())) {
-                return;
-            }
-            refresh.run();
-            settled.add(redaction.id());
+        if (redaction.traces() != null) { // submitted by a version that kept them in the state
+            selectors.put(redaction, traces);
+            change(redaction, r -> r.withTraces(null));
         }
-        passOver(redaction);
-        // In this order: a commit is written down before its blocks count as clean.
-        if (!isAllClean(redaction) || isCommitting(redaction)) {
-            return;
+        if (redaction.dryRun() && redaction.found() > 0) { // all blocks are counted again
+            change(redaction, r -> r.withFound(-r.found()));
         }
-        Instant now = context.time().now();
-        if (redaction.isSearching() && !redaction.dryRun()) {
-            change(redaction, Redaction::afterSearch);
-            synchronized (this) {
-                clean.remove(redaction.id());
-            }
-            return;
-        }
-        if (redaction.hidden() == null && !redaction.dryRun()) {
-            change(redaction, r -> r.hiddenAt(now));
-            LOG.info("redaction {}: queries find nothing any more", redaction.id());
-        } else if (redaction.dryRun() || !isLeft(redaction)) {
-            for (UUID list : redaction.lists()) {
-                context.store().delete(redaction.tenant(), list);
-            }
-            change(redaction, r -> r.doneAt(now));
-            LOG.info("redaction {} is done: {} traces", redaction.id(), redaction.found());
-        }
+        runs.put(redaction.id(), new RedactionRun(parts, redaction, traces));
     }
 
-    /** Blocks that cannot have the traces, by their times and bloom filters, need no job. */
-    private void passOver(Redaction redaction) throws IOException {
-        for (BlockMeta block : live(redaction.tenant())) {
-            boolean known;
-            synchronized (this) {
-                known = clean(redaction).contains(block.blockId());
-            }
-            if (!known && !mayHave(block, redaction)) {
-                isClean(redaction.id(), block.blockId());
-            }
-        }
+    private void fail(Redaction redaction, String problem) throws IOException {
+        change(redaction, r -> r.failedAt(context.time().now(), problem));
+        LOG.warn("redaction {} failed: {}", redaction.id(), problem);
+        deleteOwnObjects(redaction);
     }
 
-    private boolean mayHave(BlockMeta block, Redaction redaction) throws IOException {
-        if (redaction.searched()) {
-            return !redaction.lists().isEmpty();
+    private void deleteOwnObjects(Redaction redaction) throws IOException {
+        for (UUID list : redaction.lists()) {
+            context.store().delete(redaction.tenant(), list);
         }
-        if (!redaction.traces().mayBeIn(block)) {
-            return false;
-        }
-        for (TraceId id : redaction.traces().traceIds()) {
-            if (context.store().mayContain(block, id)) {
-                return true;
-            }
-        }
-        return redaction.traces().query() != null;
-    }
-
-    private synchronized boolean isAllClean(Redaction redaction) {
-        Set<UUID> known = clean(redaction);
-        return live(redaction.tenant()).stream().allMatch(b -> known.contains(b.blockId()));
-    }
-
-    /** Whether a block that has the traces is still about to be replaced. */
-    private boolean isCommitting(Redaction redaction) {
-        return ledger.state().commits().stream()
-                .anyMatch(commit -> redaction.id().equals(commit.job().redaction()));
-    }
-
-    /** Whether a block is still there that others took the place of before the traces were gone. */
-    private boolean isLeft(Redaction redaction) {
-        TenantBlocks blocks = context.blocks().blocks(redaction.tenant());
-        if (!blocks.unmarked().isEmpty()) {
-            return true;
-        }
-        for (CompactedBlock block : blocks.compacted()) {
-            if (!block.compactedTime().isAfter(redaction.hidden())) {
-                return true;
-            }
-        }
-        return false;
+        selectors.delete(redaction);
     }
 
     private void change(Redaction redaction, UnaryOperator<Redaction> change) throws IOException {

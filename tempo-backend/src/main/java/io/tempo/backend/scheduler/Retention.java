@@ -1,26 +1,31 @@
 package io.tempo.backend.scheduler;
 
+import io.tempo.backend.scheduler.ExpiredBlocks.Expired;
+import io.tempo.backend.scheduler.ExpiredBlocks.Expiry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.TenantBlocks;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
 /**
- * Lets go of blocks that were kept long enough: first they are marked as compacted, so that no new
- * query plans to read them, and later they are deleted. Not thread-safe.
+ * Applies retention by age and size. Blocks that no policy keeps expire: queries stop reading them.
+ * They are restored if a policy keeps them again before their files are deleted. Not thread-safe.
  */
 final class Retention {
 
@@ -28,48 +33,133 @@ final class Retention {
 
     private final Ledger ledger;
     private final SchedulerContext context;
+    private final ExpiredBlocks expired;
+    private final RetentionHolds holds;
+    private final RedactionQueue redactions;
     private final BlockMarker marker;
+    private final BlockDeleter deleter;
     private final Orphans orphans;
 
-    /** Whether it was said that blocks of earlier versions stay. */
-    private boolean saidWhatStays;
+    /** Tenants for which the log has said that the default retention spares blocks. */
+    private final Set<TenantId> spareLogged = new HashSet<>();
 
-    Retention(Ledger ledger, SchedulerContext context) {
+    private boolean deletionIsDue = true;
+    private long deletedAt;
+
+    Retention(
+            Ledger ledger,
+            SchedulerContext context,
+            ExpiredBlocks expired,
+            RetentionHolds holds,
+            RedactionQueue redactions) {
         this.ledger = ledger;
         this.context = context;
-        this.marker = new BlockMarker(ledger, context);
+        this.expired = expired;
+        this.holds = holds;
+        this.redactions = redactions;
+        this.marker = new BlockMarker(ledger, context, expired);
+        this.deleter = new BlockDeleter(ledger, context, expired);
         this.orphans = new Orphans(ledger, context);
     }
 
     /**
-     * Looks at all blocks once. What fails for one tenant is tried again the next time.
+     * Makes one pass: restores and expires blocks, and deletes files if the retention interval has
+     * passed. A tenant that fails is tried again in a later pass.
      *
-     * @throws IOException if this process does not have the lease any more, or does not know
+     * @throws IOException if the blocks or the scheduler's state cannot be read or written
      */
     void run() throws IOException {
         long began = context.time().nanos();
-        for (TenantId tenant : context.store().tenants()) {
-            CompactionPolicy policy = context.policy().apply(tenant);
-            if (policy.disabled()) {
-                continue;
-            }
+        deletionIsDue |= holds.countDown();
+        deletionIsDue |=
+                context.time().hasPassed(context.settings().retentionInterval(), deletedAt);
+        List<RetentionPlan.Tenant> tenants = tenants();
+        // In this order, so that a jump of the clock cannot be in the time and go unnoticed.
+        Instant now = context.time().now();
+        boolean steady = holds.isClockSteady();
+        RetentionPlan plan =
+                new RetentionPlan(
+                        tenants,
+                        context.settings().maxBytes(),
+                        ledger.state().retention().since(),
+                        now,
+                        steady);
+        holds.begin(tenants, plan, now, steady, deletionIsDue);
+        boolean deletes = deletionIsDue && steady;
+        for (RetentionPlan.Tenant tenant : tenants) {
             ledger.check();
             try {
-                markReplaced(tenant);
-                letGo(tenant, policy.retention());
-                deleteCompacted(tenant);
-                orphans.delete(tenant);
+                apply(tenant, plan, deletes);
             } catch (IOException e) {
                 context.metrics().retentionErrors.increment();
-                LOG.warn("old blocks of tenant {} go later: {}", tenant, e.getMessage());
+                LOG.warn(
+                        "retention of tenant {} failed, will retry: {}",
+                        tenant.id(),
+                        e.getMessage());
             }
         }
-        context.metrics().retained(context.time().nanos() - began);
+        if (deletes) {
+            deletionIsDue = false;
+            deletedAt = context.time().nanos();
+            context.metrics().retained(deletedAt - began);
+        }
+    }
+
+    private List<RetentionPlan.Tenant> tenants() throws IOException {
+        List<RetentionPlan.Tenant> tenants = new ArrayList<>();
+        for (TenantId tenant : context.store().tenants()) {
+            TenantBlocks blocks = context.blocks().blocks(tenant);
+            List<Expired> restorable = List.of();
+            try {
+                restorable = expired.of(tenant, blocks);
+            } catch (IOException e) {
+                // They are neither restored nor deleted in this pass.
+                context.metrics().retentionErrors.increment();
+                LOG.warn("cannot read the expired blocks of tenant {}: {}", tenant, e.getMessage());
+            }
+            CompactionPolicy policy = context.policy().apply(tenant);
+            tenants.add(new RetentionPlan.Tenant(tenant, policy, blocks.live(), restorable));
+        }
+        return tenants;
+    }
+
+    private void apply(RetentionPlan.Tenant tenant, RetentionPlan plan, boolean deletes)
+            throws IOException {
+        restore(tenant, plan);
+        markReplaced(tenant.id());
+        expire(tenant, plan);
+        holds.endIfUnused(tenant, plan);
+        measureHolds(tenant.id());
+        if (deletes && !tenant.policy().disabled()) {
+            logSpared(tenant);
+            delete(tenant, plan);
+            orphans.delete(tenant.id());
+        }
+    }
+
+    private void restore(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
+        List<BlockMeta> restored = new ArrayList<>();
+        for (Expired block : tenant.expired()) {
+            if (plan.keeps(block.meta())
+                    && redactions.allowsRestoring(tenant.id(), block.meta().blockId())
+                    && expired.restore(tenant.id(), block.meta())) {
+                restored.add(block.meta());
+                context.metrics().restored.increment();
+            }
+        }
+        if (!restored.isEmpty()) {
+            LOG.info(
+                    "restored {} expired blocks of tenant {} ({} bytes): retention keeps them"
+                        + " again",
+                    restored.size(),
+                    tenant.id(),
+                    bytes(restored));
+        }
     }
 
     /**
-     * Marks what a live block has replaced and no commit is about: a live store that was killed
-     * before it had noted that a block is copied copies it again, maybe after it was merged.
+     * Marks blocks that a live block replaces and no commit covers. A live-store that was killed
+     * before it had recorded a flush uploads the block again, possibly after it was merged.
      */
     private void markReplaced(TenantId tenant) throws IOException {
         Set<UUID> busy = ledger.state().busy();
@@ -83,77 +173,81 @@ final class Retention {
         }
     }
 
-    private void letGo(TenantId tenant, RetentionPolicy policy) throws IOException {
-        Instant now = context.time().now();
-        Instant since = ledger.state().retentionSince();
-        Set<UUID> busy = ledger.state().busy();
-        List<BlockMeta> old = new ArrayList<>();
-        List<BlockMeta> spared = new ArrayList<>();
-        for (BlockMeta block : context.blocks().blocks(tenant).live()) {
-            if (policy.of(block, since).isOver(now)) {
-                if (!busy.contains(block.blockId())) {
-                    old.add(block);
-                }
-            } else if (policy.isSpared(block, since)
-                    && block.endTime().plus(policy.blocks()).isBefore(now)) {
-                spared.add(block);
+    private void expire(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
+        UUID hold = holds.current(tenant.id());
+        Map<String, List<BlockMeta>> byReason = new LinkedHashMap<>();
+        for (BlockMeta block : tenant.live()) {
+            String reason = plan.reason(block);
+            if (reason != null && expired.expire(tenant.id(), block, new Expiry(reason, hold))) {
+                byReason.computeIfAbsent(reason, _ -> new ArrayList<>()).add(block);
+                context.metrics().markedForDeletion.increment();
             }
         }
-        String time = GoDuration.format(policy.blocks());
-        if (!spared.isEmpty() && !saidWhatStays) {
-            saidWhatStays = true;
+        byReason.forEach(
+                (reason, blocks) ->
+                        LOG.info(
+                                "retention marked {} blocks of tenant {} ({} bytes) for deletion:"
+                                    + " {}",
+                                blocks.size(),
+                                tenant.id(),
+                                bytes(blocks),
+                                reason));
+    }
+
+    private void measureHolds(TenantId tenant) throws IOException {
+        List<Expired> blocks = expired.of(tenant);
+        for (RetentionState.Cause cause : RetentionState.Cause.values()) {
+            List<BlockMeta> held = new ArrayList<>();
+            Duration remaining = Duration.ZERO;
+            for (RetentionState.Hold hold : ledger.state().retention().holds(tenant)) {
+                if (hold.cause() == cause) {
+                    remaining = holds.remaining(hold);
+                    blocks.stream()
+                            .filter(block -> hold.id().equals(block.expiry().hold()))
+                            .forEach(block -> held.add(block.meta()));
+                }
+            }
+            context.metrics().held(tenant, cause, held, remaining);
+        }
+    }
+
+    private void logSpared(RetentionPlan.Tenant tenant) {
+        RetentionPolicy policy = tenant.policy().retention();
+        Instant oldest = context.time().now().minus(policy.blocks());
+        List<BlockMeta> spared =
+                tenant.live().stream()
+                        .filter(block -> policy.isSpared(block, ledger.state().retention().since()))
+                        .filter(block -> block.endTime().isBefore(oldest))
+                        .toList();
+        if (!spared.isEmpty() && spareLogged.add(tenant.id())) {
             LOG.info(
                     "{} blocks of tenant {} ({} bytes) are older than {}, the default of"
-                            + " backend_worker.compaction.block_retention. They stay, since they"
-                            + " were made by a version that kept everything; set this key to let"
-                            + " them go",
+                            + " backend_worker.compaction.block_retention. They are kept because an"
+                            + " earlier version or Tempo wrote them; set this key to delete them",
                     spared.size(),
-                    tenant,
+                    tenant.id(),
                     bytes(spared),
-                    time);
-        }
-        if (!old.isEmpty()) {
-            marker.replace(tenant, old.stream().map(BlockMeta::blockId).toList(), List.of());
-            context.metrics().markedForDeletion.increment(old.size());
-            LOG.info(
-                    "{} blocks of tenant {} ({} bytes) are let go: {} is {}{}",
-                    old.size(),
-                    tenant,
-                    bytes(old),
-                    policy.key().isEmpty()
-                            ? "the default of backend_worker.compaction.block_retention"
-                            : policy.key(),
-                    time,
-                    policy.traces().isEmpty() ? "" : ", and no trace_retention is longer");
+                    GoDuration.format(policy.blocks()));
         }
     }
 
     private static String bytes(Collection<BlockMeta> blocks) {
-        return "%,d".formatted(blocks.stream().mapToLong(BlockMeta::size).sum());
+        return "%,d".formatted(RetentionPlan.bytes(blocks));
     }
 
-    private void deleteCompacted(TenantId tenant) throws IOException {
-        Instant oldest = context.time().now().minus(context.settings().compactedRetention());
-        Set<UUID> busy = ledger.state().busy();
-        Set<UUID> old = new HashSet<>();
-        for (CompactedBlock block : context.blocks().blocks(tenant).compacted()) {
-            UUID id = block.meta().blockId();
-            if (block.compactedTime().isBefore(oldest) && !busy.contains(id)) {
-                old.add(id);
+    private void delete(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
+        List<CompactedBlock> blocks = new ArrayList<>(deleter.obsolete(tenant.id()));
+        if (redactions.isOpen(tenant.id())) {
+            // A block without a successor still tells live-stores to leave out their copy of it.
+            TenantBlocks listed = context.blocks().blocks(tenant.id());
+            blocks.removeIf(block -> !listed.isReplaced(block.meta().blockId()));
+        }
+        for (Expired block : tenant.expired()) {
+            if (!plan.keeps(block.meta())
+                    && !ledger.state().retention().isHeld(block.expiry().hold())) {
+                blocks.add(block.block());
             }
         }
-        if (old.isEmpty()) {
-            return;
-        }
-        context.blocks().update(tenant, List.of(), Set.of(), List.of(), old);
-        Concurrently.forEach(
-                old,
-                context.settings().retentionConcurrency(),
-                block -> {
-                    ledger.check();
-                    context.store().delete(tenant, block);
-                    context.metrics().deleted.increment();
-                });
-        LOG.debug("deleted {} compacted blocks of tenant {}", old.size(), tenant);
+        deleter.delete(tenant.id(), blocks.stream().filter(deleter::isDue).toList());
     }
 }

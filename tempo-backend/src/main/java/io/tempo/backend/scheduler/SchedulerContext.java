@@ -12,6 +12,7 @@ import java.util.function.Function;
  *
  * @param blocks of {@code store}, kept up to date by whoever polls it, and by the scheduler's own
  *     changes
+ * @param process names this process and its disk to the others; stays the same across restarts
  */
 record SchedulerContext(
         SchedulerSettings settings,
@@ -21,4 +22,5 @@ record SchedulerContext(
         Time time,
         SchedulerMetrics metrics,
         RecentSpans recent,
-        Disk disk) {}
+        Disk disk,
+        String process) {}

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.tempo.backend.job.JobKind;
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 
 import java.time.Duration;
@@ -14,7 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /** What is measured, under the reference's names where it has them. Thread-safe. */
@@ -23,10 +24,11 @@ final class SchedulerMetrics {
     private static final String PREFIX = "tempo_backend_scheduler_";
 
     private final MeterRegistry registry;
-    private final Map<String, AtomicInteger> gauges = new ConcurrentHashMap<>();
+    private final Map<String, AtomicLong> gauges = new ConcurrentHashMap<>();
     private final Timer retention;
     final Counter retentionErrors;
     final Counter markedForDeletion;
+    final Counter restored;
     final Counter deleted;
 
     SchedulerMetrics(MeterRegistry registry) {
@@ -34,6 +36,7 @@ final class SchedulerMetrics {
         this.retention = registry.timer("tempodb_retention_duration_seconds");
         this.retentionErrors = registry.counter("tempodb_retention_errors_total");
         this.markedForDeletion = registry.counter("tempodb_retention_marked_for_deletion_total");
+        this.restored = registry.counter("tempodb_retention_restored_total");
         this.deleted = registry.counter("tempodb_retention_deleted_total");
     }
 
@@ -87,6 +90,14 @@ final class SchedulerMetrics {
         retention.record(nanos, TimeUnit.NANOSECONDS);
     }
 
+    /** The blocks of a tenant whose deletion is delayed, and the time until the last one goes. */
+    void held(TenantId tenant, RetentionState.Cause cause, List<BlockMeta> blocks, Duration left) {
+        String name = "tempodb_retention_held_";
+        gauge(name + "blocks", tenant, "cause", cause.label()).set(blocks.size());
+        gauge(name + "bytes", tenant, "cause", cause.label()).set(RetentionPlan.bytes(blocks));
+        gauge(name + "remaining_seconds", tenant, "cause", cause.label()).set(left.toSeconds());
+    }
+
     /** A worker was told that there is nothing to do. */
     void notFound(String worker) {
         Counter.builder(PREFIX + "jobs_not_found_total")
@@ -135,12 +146,12 @@ final class SchedulerMetrics {
                 .increment();
     }
 
-    private AtomicInteger gauge(String name, TenantId tenant, String... tags) {
+    private AtomicLong gauge(String name, TenantId tenant, String... tags) {
         return gauges.computeIfAbsent(
                 name + ' ' + tenant + ' ' + String.join(" ", tags),
                 key -> {
-                    AtomicInteger value = new AtomicInteger();
-                    Gauge.builder(name, value, AtomicInteger::get)
+                    AtomicLong value = new AtomicLong();
+                    Gauge.builder(name, value, AtomicLong::get)
                             .tag("tenant", tenant.value())
                             .tags(tags)
                             .register(registry);

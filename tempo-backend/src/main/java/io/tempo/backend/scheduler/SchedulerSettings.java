@@ -4,27 +4,29 @@ import io.tempo.core.config.BackendSchedulerConfig;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.LiveStoreConfig;
 import io.tempo.core.config.RetentionConfig;
+import io.tempo.core.config.Target;
 
 import java.time.Duration;
 
 /**
- * How the scheduler works.
+ * The scheduler's configuration.
  *
  * @param limits of merges
  * @param maxJobsPerTenant merges of a tenant that are planned at a time
  * @param minCycleInterval from one plan to the next
- * @param receivedBlocksInterval how often new blocks of received data are looked for
- * @param deadJobTimeout after which a job is given up though its worker lives
- * @param maintenanceInterval how often is looked after jobs and old blocks
+ * @param receivedBlocksInterval how often new blocks of received data join the plan
+ * @param deadJobTimeout after which a job is given up although its worker is alive
+ * @param maintenanceInterval how often jobs are checked and blocks expire
  * @param rememberedJobs how long finished jobs are shown
- * @param retentionInterval how often is looked for old blocks
- * @param compactedRetention how long blocks stay that others have replaced
+ * @param retentionInterval how often files are deleted
+ * @param compactedRetention how long the files of compacted blocks stay
  * @param retentionConcurrency blocks that are deleted at a time
  * @param maxBytes of the blocks of all tenants; 0 for no limit
- * @param leastFreeBytes of a disk that has the blocks; with less, live stores are about to refuse
- *     spans
- * @param linked for how long live stores have links to the files of a block, so that deleting it
- *     frees nothing
+ * @param bulkDeleteDelay the length of a {@linkplain RetentionHolds hold}
+ * @param leastFreeBytes of the blocks' disk; with less, live-stores are about to refuse spans
+ * @param linked how long live-stores keep a block, with hard links to its files
+ * @param listPropagation how long other processes may read blocks that were replaced
+ * @param monolithic whether this process has its own live-store and answers queries itself
  */
 record SchedulerSettings(
         MergeLimits limits,
@@ -38,8 +40,11 @@ record SchedulerSettings(
         Duration compactedRetention,
         int retentionConcurrency,
         long maxBytes,
+        Duration bulkDeleteDelay,
         long leastFreeBytes,
-        Duration linked) {
+        Duration linked,
+        Duration listPropagation,
+        boolean monolithic) {
 
     /** Queries may be planned with a list of blocks that is this many polls old. */
     private static final int POLLS = 4;
@@ -73,8 +78,16 @@ record SchedulerSettings(
                         ? DEFAULT_CONCURRENCY
                         : worker.retentionConcurrency(),
                 worker.maxBytes(),
+                worker.bulkDeleteDelay(),
                 2 * live.maxBlockBytes() * live.completeBlockConcurrency(),
-                live.completeBlockTimeout().plus(live.blockReclaimGrace()));
+                live.completeBlockTimeout().plus(live.blockReclaimGrace()),
+                poll.multipliedBy(POLLS),
+                config.target() == Target.ALL);
+    }
+
+    /** How long the live-stores of other processes keep spans after these are in blocks. */
+    Duration liveStoreCopies() {
+        return monolithic ? Duration.ZERO : linked.plus(listPropagation);
     }
 
     private static Duration longer(Duration a, Duration b) {

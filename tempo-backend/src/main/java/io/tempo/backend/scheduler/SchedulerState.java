@@ -12,25 +12,25 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * What whoever has the lease next must know to go on. Immutable.
  *
- * @param retentionSince since when old blocks are deleted; null before
  * @param jobs that workers have
  * @param commits that are not finished
  * @param failures blocks with which jobs have failed
  * @param redactions also those that were done not long ago, the oldest first
  */
 record SchedulerState(
-        Instant retentionSince,
+        RetentionState retention,
         List<RunningJob> jobs,
         List<Commit> commits,
         List<BlockFailure> failures,
         List<Redaction> redactions) {
 
     static final SchedulerState NONE =
-            new SchedulerState(null, List.of(), List.of(), List.of(), List.of());
+            new SchedulerState(RetentionState.NONE, List.of(), List.of(), List.of(), List.of());
 
     SchedulerState {
         jobs = List.copyOf(jobs);
@@ -41,11 +41,11 @@ record SchedulerState(
 
     private SchedulerState copy(
             List<RunningJob> newJobs, List<Commit> newCommits, List<BlockFailure> newFailures) {
-        return new SchedulerState(retentionSince, newJobs, newCommits, newFailures, redactions);
+        return new SchedulerState(retention, newJobs, newCommits, newFailures, redactions);
     }
 
-    SchedulerState withRetentionSince(Instant time) {
-        return new SchedulerState(time, jobs, commits, failures, redactions);
+    SchedulerState with(RetentionState changed) {
+        return new SchedulerState(changed, jobs, commits, failures, redactions);
     }
 
     /** With another version of a redaction, if it is still known. */
@@ -54,7 +54,17 @@ record SchedulerState(
                 redactions.stream()
                         .map(r -> r.id().equals(redaction) ? change.apply(r) : r)
                         .toList();
-        return new SchedulerState(retentionSince, jobs, commits, failures, changed);
+        return new SchedulerState(retention, jobs, commits, failures, changed);
+    }
+
+    List<Redaction> openRedactions() {
+        return redactions.stream().filter(redaction -> redaction.done() == null).toList();
+    }
+
+    /** Whether a redaction has running jobs or unfinished commits. */
+    boolean hasWorkOf(UUID redaction) {
+        return Stream.concat(jobs.stream(), commits.stream().map(Commit::job))
+                .anyMatch(job -> redaction.equals(job.redaction()));
     }
 
     Optional<RunningJob> job(UUID id) {

@@ -13,9 +13,14 @@ import io.tempo.core.model.TenantId;
 
 import java.io.IOException;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /** A {@link SchedulerState} as fields of a JSON object. */
@@ -30,9 +35,7 @@ final class SchedulerStateJson {
 
     /** Puts the state into an object, and leaves the object's other fields. */
     static void write(SchedulerState state, ObjectNode document) {
-        if (state.retentionSince() != null) {
-            document.put("retentionSince", state.retentionSince().toString());
-        }
+        write(state.retention(), document);
         ArrayNode jobs = document.putArray("jobs");
         state.jobs().forEach(job -> jobs.add(node(job)));
         ArrayNode commits = document.putArray("commits");
@@ -53,6 +56,55 @@ final class SchedulerStateJson {
                     .put("reason", failure.reason());
         }
         Redactions.write(state.redactions(), document);
+    }
+
+    private static void write(RetentionState retention, ObjectNode document) {
+        if (retention.since() != null) {
+            document.put("retentionSince", retention.since().toString());
+        }
+        ObjectNode node = document.putObject("retention");
+        if (retention.lastPass() != null) {
+            node.put("lastPass", retention.lastPass().toString());
+        }
+        ObjectNode policies = node.putObject("policies");
+        new TreeMap<>(retention.policies()).forEach(policies::put);
+        ArrayNode holds = node.putArray("holds");
+        for (RetentionState.Hold hold : retention.holds()) {
+            holds.addObject()
+                    .put("id", hold.id().toString())
+                    .put("tenant", hold.tenant().value())
+                    .put("cause", hold.cause().label())
+                    .put("detail", hold.detail())
+                    .put("trustedUntil", hold.trustedUntil().toString())
+                    .put("elapsed", hold.elapsed().toString());
+        }
+    }
+
+    private static RetentionState retention(ObjectNode document) throws IOException {
+        JsonNode node = document.path("retention");
+        Map<String, String> policies = new HashMap<>();
+        node.path("policies")
+                .properties()
+                .forEach(p -> policies.put(p.getKey(), p.getValue().asText()));
+        return new RetentionState(
+                optionalTime(document, "retentionSince"),
+                optionalTime(node, "lastPass"),
+                policies,
+                list(node.path("holds"), SchedulerStateJson::hold));
+    }
+
+    private static RetentionState.Hold hold(JsonNode node) {
+        return new RetentionState.Hold(
+                id(node, "id"),
+                tenant(node),
+                RetentionState.Cause.valueOf(text(node, "cause").toUpperCase(Locale.ROOT)),
+                text(node, "detail"),
+                Instant.parse(text(node, "trustedUntil")),
+                Duration.parse(text(node, "elapsed")));
+    }
+
+    private static Instant optionalTime(JsonNode node, String key) {
+        return node.has(key) ? Instant.parse(text(node, key)) : null;
     }
 
     private static ObjectNode node(RunningJob job) {
@@ -81,9 +133,7 @@ final class SchedulerStateJson {
     static SchedulerState read(ObjectNode document) throws IOException {
         try {
             return new SchedulerState(
-                    document.has("retentionSince")
-                            ? Instant.parse(text(document, "retentionSince"))
-                            : null,
+                    retention(document),
                     list(document.path("jobs"), SchedulerStateJson::job),
                     list(document.path("commits"), SchedulerStateJson::commit),
                     list(document.path("failures"), SchedulerStateJson::failure),

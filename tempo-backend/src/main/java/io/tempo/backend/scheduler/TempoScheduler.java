@@ -6,26 +6,28 @@ import io.tempo.core.storage.ObjectStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 
 /**
- * Grafana Tempo's own scheduler, which may work on the same bucket and knows nothing of the lease.
- * Two that merge and delete the same blocks would lose data.
+ * Detects Grafana Tempo's own scheduler, which may work on the same bucket and ignores the lease.
+ * Two schedulers that merge and delete the same blocks would lose data.
  */
 final class TempoScheduler {
 
-    /** Where it keeps its jobs; written every minute ({@code backend_flush_interval}). */
+    /** Tempo's job list, written every minute ({@code backend_flush_interval}). */
     static final String STATE = "work.json";
 
-    private static final Duration SILENCE = Duration.ofMinutes(10);
+    /** Tempo's scheduler counts as running for this long after its last write. */
+    static final Duration SILENCE = Duration.ofMinutes(10);
 
     private TempoScheduler() {}
 
-    /** Whether there is one, or was a few minutes ago. */
-    static boolean isAtWork(ObjectStore objects, Instant now) throws IOException {
+    /** The time of its last write; empty if it has never used this store. */
+    static Optional<Instant> lastSeen(ObjectStore objects) throws IOException {
         try {
-            return objects.stat(STATE).modified().isAfter(now.minus(SILENCE));
+            return Optional.of(objects.stat(STATE).modified());
         } catch (NoSuchObjectException none) {
-            return false;
+            return Optional.empty();
         }
     }
 }

@@ -21,6 +21,11 @@ record Time(Clock clock, LongSupplier nanoTime) {
         return nanoTime.getAsLong();
     }
 
+    /** The monotonic clock as an instant with an arbitrary origin. */
+    Instant monotonic() {
+        return Instant.EPOCH.plusNanos(nanos());
+    }
+
     boolean hasPassed(Duration interval, long sinceNanos) {
         return nanos() - sinceNanos >= interval.toNanos();
     }

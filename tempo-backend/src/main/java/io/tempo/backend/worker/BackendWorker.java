@@ -1,7 +1,7 @@
 package io.tempo.backend.worker;
 
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.JobResult;
+import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
@@ -103,7 +103,7 @@ public final class BackendWorker implements AutoCloseable {
     private void work() {
         boolean polite = false;
         int without = 0;
-        while (!pause(without == 0 ? Duration.ZERO : waitAfter(without))) {
+        while (!idle(without == 0 ? Duration.ZERO : waitAfter(without))) {
             Optional<BlockJob> job = next();
             if (job.isEmpty()) {
                 without++;
@@ -120,6 +120,21 @@ public final class BackendWorker implements AutoCloseable {
 
     private Duration waitAfter(int questions) {
         return (problem.isEmpty() ? pauses : retries).after(questions);
+    }
+
+    /** As {@link #pause}, but ends within a second of the scheduler having urgent work. */
+    private boolean idle(Duration time) {
+        Duration second = Duration.ofSeconds(1);
+        Duration left = time;
+        for (; left.compareTo(second) > 0; left = left.minus(second)) {
+            if (pause(second)) {
+                return true;
+            }
+            if (jobs.hasUrgentWork()) {
+                return false;
+            }
+        }
+        return pause(left);
     }
 
     /** Waits; true once the worker is to stop. */
@@ -161,13 +176,15 @@ public final class BackendWorker implements AutoCloseable {
         return now.isEmpty() ? Optional.empty() : Optional.of(now);
     }
 
-    private JobResult run(BlockJob job) {
+    private BlockJobResult run(BlockJob job) {
         synchronized (this) {
             current = job;
         }
         try {
-            boolean urgent = job.drop() != null;
-            return urgent || letOthersGoFirst(job) ? rewriter.run(job) : new JobResult.Returned();
+            boolean urgent = !(job.operation() instanceof BlockJob.Merge);
+            return urgent || letOthersGoFirst(job)
+                    ? rewriter.run(job)
+                    : new BlockJobResult.Returned();
         } finally {
             synchronized (this) {
                 current = null;
@@ -188,7 +205,7 @@ public final class BackendWorker implements AutoCloseable {
         return true;
     }
 
-    private void report(BlockJob job, JobResult result) {
+    private void report(BlockJob job, BlockJobResult result) {
         for (int attempt = 1; ; attempt++) {
             try {
                 if (!jobs.report(job.id(), result)) {

@@ -2,7 +2,8 @@ package io.tempo.backend.worker;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.JobResult;
+import io.tempo.backend.job.BlockJobResult;
+import io.tempo.backend.job.TraceChoice;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
@@ -70,20 +71,21 @@ public final class BlockRewriter {
     }
 
     /** Does a job, unless the thread is interrupted meanwhile: then it is returned. */
-    public JobResult run(BlockJob job) {
-        JobResult result = attempt(job);
-        if (result instanceof JobResult.Rewritten || result instanceof JobResult.Unchanged) {
+    public BlockJobResult run(BlockJob job) {
+        BlockJobResult result = attempt(job);
+        if (result instanceof BlockJobResult.Rewritten
+                || result instanceof BlockJobResult.Unchanged) {
             return result;
         }
-        boolean interrupted = Thread.interrupted() || result instanceof JobResult.Returned;
+        boolean interrupted = Thread.interrupted() || result instanceof BlockJobResult.Returned;
         if (!interrupted) {
             metrics.errors.increment();
         }
         deleteRemains(job);
-        return interrupted ? new JobResult.Returned() : result;
+        return interrupted ? new BlockJobResult.Returned() : result;
     }
 
-    private JobResult attempt(BlockJob job) {
+    private BlockJobResult attempt(BlockJob job) {
         try {
             ColumnCache cache = new ColumnCache(COLUMN_CACHE_BYTES);
             List<BlockReader> inputs = new ArrayList<>();
@@ -91,72 +93,78 @@ public final class BlockRewriter {
                 try {
                     inputs.add(BlockReader.open(input, store.source(input), cache));
                 } catch (IOException e) {
-                    return failure(e, new JobResult.Damaged(input.blockId(), e.getMessage()));
+                    return failure(e, new BlockJobResult.Damaged(input.blockId(), e.getMessage()));
                 }
             }
-            TraceFilter filter = null;
-            if (job.drop() != null) {
-                filter = filter(job);
-                JobResult result = withoutRewriting(job, inputs, filter);
-                if (result != null) {
-                    return result;
-                }
-            }
-            BlockMerger merger = new BlockMerger(spec(job), filter, store::create);
-            BlockMerger.Merged merged = merger.merge(inputs);
-            metrics.rewritten(job, merged);
-            return new JobResult.Rewritten(merged.meta());
+            return switch (job.operation()) {
+                case BlockJob.Merge _ -> merge(job, inputs, null);
+                case BlockJob.Drop(TraceChoice traces) -> drop(job, inputs, filter(job, traces));
+                case BlockJob.Count(TraceChoice traces) -> count(inputs, filter(job, traces));
+                case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
+                        search(job, inputs, filter(job, traces), others);
+            };
         } catch (DamagedInputException e) {
-            return failure(e, new JobResult.Damaged(e.block(), e.getMessage()));
+            return failure(e, new BlockJobResult.Damaged(e.block(), e.getMessage()));
         } catch (IOException e) {
-            return failure(e, new JobResult.Failed(String.valueOf(e.getMessage())));
+            return failure(e, new BlockJobResult.Failed(String.valueOf(e.getMessage())));
         } catch (RuntimeException | OutOfMemoryError e) {
             LOG.error("job {} of tenant {} failed", job.id(), job.tenant(), e);
-            return new JobResult.Failed(e.toString());
+            return new BlockJobResult.Failed(e.toString());
         }
     }
 
-    private TraceFilter filter(BlockJob job) throws IOException {
-        return job.drop()
-                .traces()
-                .filter(list -> TraceList.read(store, job.tenant(), list, job.inputs()));
+    private TraceFilter filter(BlockJob job, TraceChoice traces) throws IOException {
+        return traces.filter(list -> TraceList.read(store, job.tenant(), list, job.inputs()));
     }
 
-    /** The result of a job that only looks for traces, or finds none; null for a new block. */
-    private JobResult withoutRewriting(BlockJob job, List<BlockReader> inputs, TraceFilter filter)
+    /** Writes the new block; {@code filter} is null if all traces stay. */
+    private BlockJobResult merge(BlockJob job, List<BlockReader> inputs, TraceFilter filter)
             throws IOException {
-        BlockJob.Drop drop = job.drop();
-        if (drop.others() != null) {
-            return search(job, inputs, filter);
+        BlockMerger.Merged merged = new BlockMerger(spec(job), filter, store::create).merge(inputs);
+        metrics.rewritten(job, merged);
+        return new BlockJobResult.Rewritten(merged.meta());
+    }
+
+    private BlockJobResult drop(BlockJob job, List<BlockReader> inputs, TraceFilter filter)
+            throws IOException {
+        if (inputs.size() > 1) {
+            return merge(job, inputs, filter);
         }
-        if (inputs.size() > 1 && !drop.countOnly()) {
-            return null;
-        }
+        BlockJobResult counted = count(inputs, filter);
+        return counted instanceof BlockJobResult.Unchanged(long found) && found > 0
+                ? merge(job, inputs, filter)
+                : counted;
+    }
+
+    private static BlockJobResult count(List<BlockReader> inputs, TraceFilter filter) {
         long found = 0;
         for (BlockReader input : inputs) {
             try {
                 found += count(input, filter);
             } catch (IOException e) {
-                return failure(e, new JobResult.Damaged(input.meta().blockId(), e.getMessage()));
+                return failure(
+                        e, new BlockJobResult.Damaged(input.meta().blockId(), e.getMessage()));
             }
         }
-        return found == 0 || drop.countOnly() ? new JobResult.Unchanged(found) : null;
+        return new BlockJobResult.Unchanged(found);
     }
 
-    private JobResult search(BlockJob job, List<BlockReader> inputs, TraceFilter filter)
+    private BlockJobResult search(
+            BlockJob job, List<BlockReader> inputs, TraceFilter filter, List<BlockMeta> others)
             throws IOException {
         List<TraceId> found = new ArrayList<>();
         for (BlockReader input : inputs) {
             try {
-                found.addAll(new TraceSearch(store, filter, job.drop().others()).in(input));
+                found.addAll(new RedactionSearch(store, filter, others).in(input));
             } catch (IOException e) {
-                return failure(e, new JobResult.Damaged(input.meta().blockId(), e.getMessage()));
+                return failure(
+                        e, new BlockJobResult.Damaged(input.meta().blockId(), e.getMessage()));
             }
         }
         if (!found.isEmpty()) {
             TraceList.write(store, job.tenant(), job.output(), found);
         }
-        return new JobResult.Unchanged(found.size());
+        return new BlockJobResult.Unchanged(found.size());
     }
 
     private static long count(BlockReader input, TraceFilter filter) throws IOException {
@@ -171,11 +179,11 @@ public final class BlockRewriter {
     }
 
     /** Nothing is wrong if the thread was interrupted; time-outs are other exceptions. */
-    private static JobResult failure(IOException e, JobResult unlessInterrupted) {
+    private static BlockJobResult failure(IOException e, BlockJobResult unlessInterrupted) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause.getClass() == InterruptedIOException.class
                     || cause instanceof ClosedByInterruptException) {
-                return new JobResult.Returned();
+                return new BlockJobResult.Returned();
             }
         }
         return unlessInterrupted;
@@ -189,7 +197,9 @@ public final class BlockRewriter {
                         job.tenant().value(),
                         first.version(),
                         // With the same columns most of a block can be copied.
-                        configured.isEmpty() || (job.drop() != null && job.inputs().size() == 1)
+                        configured.isEmpty()
+                                        || (job.operation() instanceof BlockJob.Drop
+                                                && job.inputs().size() == 1)
                                 ? largest(job).dedicatedColumns()
                                 : configured,
                         config.bloomFilterFalsePositive(),

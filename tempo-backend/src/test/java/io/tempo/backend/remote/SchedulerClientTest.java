@@ -10,10 +10,10 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.FoundTraces;
 import io.tempo.backend.job.JobKind;
-import io.tempo.backend.job.JobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.auth.InternalToken;
@@ -32,7 +32,6 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -49,7 +48,7 @@ class SchedulerClientTest {
     /** A scheduler that has at most one job. */
     private static final class Jobs implements JobSource {
         Optional<BlockJob> next = Optional.empty();
-        final List<JobResult> results = new ArrayList<>();
+        final List<BlockJobResult> results = new ArrayList<>();
 
         @Override
         public Optional<BlockJob> next(String worker) {
@@ -62,7 +61,7 @@ class SchedulerClientTest {
         }
 
         @Override
-        public boolean report(UUID job, JobResult result) {
+        public boolean report(UUID job, BlockJobResult result) {
             results.add(result);
             return isWanted(job);
         }
@@ -92,33 +91,34 @@ class SchedulerClientTest {
         assertThat(client.next("worker-1")).isEmpty();
         List<TraceId> ids = List.of(new TraceId(1, 2), new TraceId(0, 3));
         ExpiredTraces.Rule errors = new ExpiredTraces.Rule("{ status = error }", false);
-        for (BlockJob.Drop drop :
-                Arrays.asList(
-                        new BlockJob.Drop(new ExpiredTraces(List.of(errors), true), false),
-                        new BlockJob.Drop(new TraceSelector(ids, null, null, NOW), false),
-                        new BlockJob.Drop(
-                                new TraceSelector(List.of(), "{ name = \"a\" }", NOW, null), true),
-                        BlockJob.Drop.search(
+        for (BlockJob.Operation operation :
+                List.of(
+                        new BlockJob.Drop(new ExpiredTraces(List.of(errors), true)),
+                        new BlockJob.Drop(new TraceSelector(ids, null, null, NOW)),
+                        new BlockJob.Count(
+                                new TraceSelector(List.of(), "{ name = \"a\" }", NOW, null)),
+                        BlockJob.Search.of(
                                 new TraceSelector(List.of(), "{ }", null, null),
                                 meta(1),
                                 List.of(meta(1), meta(3))),
-                        new BlockJob.Drop(new FoundTraces(List.of(new UUID(3, 4))), false),
-                        null)) {
-            jobs.next = Optional.of(job(drop));
+                        new BlockJob.Drop(new FoundTraces(List.of(new UUID(3, 4)))),
+                        new BlockJob.Drop(new FoundTraces(List.of())),
+                        new BlockJob.Merge())) {
+            jobs.next = Optional.of(job(operation));
             assertThat(client.next("worker-1")).isEqualTo(jobs.next);
         }
         BlockJob job = jobs.next.orElseThrow();
         assertThat(client.isWanted(job.id())).isTrue();
         assertThat(client.isWanted(UUID.randomUUID())).isFalse();
-        List<JobResult> results =
+        List<BlockJobResult> results =
                 List.of(
-                        new JobResult.Rewritten(meta(3)),
-                        new JobResult.Rewritten(null),
-                        new JobResult.Unchanged(0),
-                        new JobResult.Damaged(UUID.randomUUID(), "torn"),
-                        new JobResult.Failed("the disk is full"),
-                        new JobResult.Returned());
-        for (JobResult result : results) {
+                        new BlockJobResult.Rewritten(meta(3)),
+                        new BlockJobResult.Rewritten(null),
+                        new BlockJobResult.Unchanged(0),
+                        new BlockJobResult.Damaged(UUID.randomUUID(), "torn"),
+                        new BlockJobResult.Failed("the disk is full"),
+                        new BlockJobResult.Returned());
+        for (BlockJobResult result : results) {
             assertThat(client.report(job.id(), result)).isTrue();
         }
         assertThat(jobs.results).isEqualTo(results);
@@ -151,14 +151,14 @@ class SchedulerClientTest {
                 .hasMessageContaining("not with Tempo's");
     }
 
-    private static BlockJob job(BlockJob.Drop drop) {
+    private static BlockJob job(BlockJob.Operation operation) {
         return new BlockJob(
                 UUID.randomUUID(),
                 JobKind.REDACTION,
                 new TenantId("team-a"),
                 List.of(meta(1), meta(2)),
                 UUID.randomUUID(),
-                drop);
+                operation);
     }
 
     private static BlockMeta meta(int number) {

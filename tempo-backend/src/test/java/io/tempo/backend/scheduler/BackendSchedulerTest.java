@@ -3,8 +3,10 @@ package io.tempo.backend.scheduler;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.linecorp.armeria.server.Server;
+
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.JobResult;
+import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -68,7 +70,7 @@ class BackendSchedulerTest {
 
         process.scheduler.close();
         other.turn();
-        JobResult result = other.rewriter.run(job);
+        BlockJobResult result = other.rewriter.run(job);
         assertThatThrownBy(() -> process.scheduler.report(job.id(), result))
                 .isInstanceOf(IOException.class);
         assertThat(other.scheduler.report(job.id(), result)).isTrue();
@@ -93,7 +95,7 @@ class BackendSchedulerTest {
         world.pass(Duration.ofMinutes(5));
         assertThat(process.workAll()).isEqualTo(1);
 
-        JobResult late = process.rewriter.run(lost);
+        BlockJobResult late = process.rewriter.run(lost);
         assertThat(process.scheduler.report(lost.id(), late)).isFalse();
         assertThat(world.spans()).containsExactly(1L, 2L);
     }
@@ -107,9 +109,9 @@ class BackendSchedulerTest {
         world.objects.put(data, new byte[(int) damaged.size()]);
         process.turn();
 
-        assertThat(process.work()).get().isInstanceOf(JobResult.Damaged.class);
+        assertThat(process.work()).get().isInstanceOf(BlockJobResult.Damaged.class);
         world.pass(Duration.ofSeconds(30));
-        assertThat(process.work()).get().isInstanceOf(JobResult.Rewritten.class);
+        assertThat(process.work()).get().isInstanceOf(BlockJobResult.Rewritten.class);
 
         process.turn();
         assertThat(process.scheduler.status()).contains(damaged.blockId().toString());
@@ -186,11 +188,12 @@ class BackendSchedulerTest {
         world.block(2);
         process.turn();
         BlockJob job = process.scheduler.next("a").orElseThrow();
-        assertThat(process.scheduler.report(job.id(), new JobResult.Rewritten(first))).isFalse();
+        assertThat(process.scheduler.report(job.id(), new BlockJobResult.Rewritten(first)))
+                .isFalse();
 
         world.pass(Duration.ofMinutes(5));
         BlockJob again = process.scheduler.next("a").orElseThrow();
-        JobResult result = process.rewriter.run(again);
+        BlockJobResult result = process.rewriter.run(again);
         process.store.delete(Simulation.TENANT, first.blockId());
         assertThat(process.scheduler.report(again.id(), result)).isFalse();
         assertThat(world.spans()).containsExactly(2L);
@@ -204,8 +207,8 @@ class BackendSchedulerTest {
         process.turn();
         BlockJob job = process.scheduler.next("a").orElseThrow();
         Thread.currentThread().interrupt();
-        JobResult result = process.rewriter.run(job);
-        assertThat(result).isEqualTo(new JobResult.Returned());
+        BlockJobResult result = process.rewriter.run(job);
+        assertThat(result).isEqualTo(new BlockJobResult.Returned());
         process.scheduler.report(job.id(), result);
         assertThat(process.store.objects().list("tenant/" + job.output() + "/")).isEmpty();
 

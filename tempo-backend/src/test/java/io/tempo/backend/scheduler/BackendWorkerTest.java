@@ -2,8 +2,10 @@ package io.tempo.backend.scheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.linecorp.armeria.server.Server;
+
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.JobResult;
+import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.backend.worker.BackendWorker;
 import io.tempo.core.config.BackoffConfig;
@@ -53,7 +55,7 @@ class BackendWorkerTest {
         JobSource deaf =
                 new Passing() {
                     @Override
-                    public boolean report(UUID job, JobResult result) throws IOException {
+                    public boolean report(UUID job, BlockJobResult result) throws IOException {
                         if (reports.incrementAndGet() < 3) {
                             throw new IOException("not heard");
                         }
@@ -155,7 +157,7 @@ class BackendWorkerTest {
         }
 
         @Override
-        public boolean report(UUID job, JobResult result) throws IOException {
+        public boolean report(UUID job, BlockJobResult result) throws IOException {
             return server.scheduler.report(job, result);
         }
     }

@@ -2,8 +2,10 @@ package io.tempo.backend.scheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.linecorp.armeria.server.Server;
+
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.JobResult;
+import io.tempo.backend.job.BlockJobResult;
 
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -104,7 +106,7 @@ class RandomFaultsProperties {
     private void end() throws IOException {
         if (!begun.isEmpty()) {
             Begun old = begun.remove(random.nextInt(begun.size()));
-            JobResult result = old.worker.rewriter.run(old.job);
+            BlockJobResult result = old.worker.rewriter.run(old.job);
             server().scheduler.report(old.job.id(), result);
         }
     }

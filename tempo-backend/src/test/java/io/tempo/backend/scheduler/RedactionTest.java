@@ -3,25 +3,34 @@ package io.tempo.backend.scheduler;
 import static io.tempo.backend.scheduler.Simulation.TENANT;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.linecorp.armeria.server.Server;
 
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.State;
+import io.tempo.backend.redaction.TooManyRedactionsException;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 
 /** Traces that somebody wants gone, from the request until nothing is left of them. */
 class RedactionTest {
 
-    private final Simulation simulation = new Simulation();
+    private Simulation simulation = new Simulation();
 
     @Test
     void tracesGoFromEveryBlock() throws IOException {
@@ -180,6 +189,246 @@ class RedactionTest {
                 .isEqualTo(State.DELETING);
     }
 
+    @Test
+    void anUnreadableMetaKeepsItOpenAndIsSearchedOnceRepaired() throws IOException {
+        simulation.block(1, 11);
+        String meta = BlockStore.key(TENANT, simulation.block(21, 31).blockId(), BlockStore.META);
+        byte[] content = simulation.objects.get(meta);
+        simulation.objects.put(meta, new byte[0]);
+        Simulation.Server server = ready();
+
+        Redaction redaction = submit(server, query("{ span:id =~ \"0*(b|15)\" }"), false);
+        Redaction count = submit(server, ids(3), true);
+        runForHours(server);
+
+        assertThat(now(server, redaction).state()).isEqualTo(State.DELETING);
+        assertThat(now(server, redaction).waitingFor()).contains(meta);
+        assertThat(now(server, count).warning()).contains(meta);
+
+        simulation.objects.put(meta, content);
+        server.poller.poll();
+        runForHours(server);
+
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+        assertThat(simulation.spans()).containsExactly(1L, 31L);
+    }
+
+    @Test
+    void aFileThatCannotBeDeletedKeepsItOpen() throws IOException {
+        String data = BlockStore.key(TENANT, simulation.block(1, 11).blockId(), BlockStore.DATA);
+        Simulation.Server server = ready();
+        simulation.objects.failWhen(
+                (operation, key) -> {
+                    if (operation.equals("delete") && key.equals(data)) {
+                        throw new IOException("no permission for " + key);
+                    }
+                });
+
+        Redaction redaction = submit(server, ids(2), false);
+        runForHours(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DELETING);
+        assertThat(now(server, redaction).waitingFor()).contains(data);
+
+        simulation.objects.heal();
+        runForHours(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+        assertThat(simulation.objects.list("")).noneMatch(object -> object.key().equals(data));
+    }
+
+    @Test
+    void remainsOfAnUnfinishedBlockKeepItOpen() throws IOException {
+        UUID unfinished = simulation.block(11).blockId();
+        simulation.objects.delete(BlockStore.key(TENANT, unfinished, BlockStore.META));
+        Simulation.Server server = ready();
+
+        Redaction redaction = submit(server, ids(2), false);
+        runForHours(server);
+        assertThat(now(server, redaction).waitingFor()).contains(unfinished.toString());
+
+        simulation.pass(Duration.ofDays(1));
+        runForHours(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+    }
+
+    @Test
+    void aBlockWithNoTraceLeftIsNotKeptForLookups() throws IOException {
+        simulation.block(11);
+        Simulation.Server server = ready();
+
+        Redaction redaction = submit(server, ids(2), false);
+        run(server);
+
+        assertThat(now(server, redaction).hidden()).isNotNull();
+        assertThat(server.list.blocks(TENANT).isEmpty()).isTrue();
+    }
+
+    /** The recent data of a process. */
+    private static final class Recent implements RecentSpans {
+        boolean stored;
+        Optional<String> files = Optional.of("a local file");
+
+        @Override
+        public String mark(TenantId tenant) {
+            return "";
+        }
+
+        @Override
+        public boolean areStored(TenantId tenant, String mark) {
+            return stored;
+        }
+
+        @Override
+        public Optional<String> purge(TenantId tenant, Instant storedAt) {
+            return files;
+        }
+    }
+
+    @Test
+    void itWaitsForTheRecentDataTheListAndTheFilesOfAnotherProcess() throws IOException {
+        Simulation.Server first = ready();
+        Recent recent = new Recent();
+        Simulation.Server second = simulation.new Server("second", recent);
+        second.turn();
+        Redaction redaction = submit(first, query("{ span:id = \"000000000000000b\" }"), false);
+        for (int i = 0; i < 12; i++) {
+            run(first);
+            second.turn();
+        }
+        assertThat(now(first, redaction).waitingFor()).contains("second has not flushed");
+
+        second.list.add(TENANT, simulation.block(1, 11));
+        recent.stored = true;
+        run(first);
+        second.turn();
+        run(first);
+        assertThat(simulation.spans()).containsExactly(1L);
+        assertThat(now(first, redaction).state()).isEqualTo(State.REWRITING);
+        assertThat(now(first, redaction).waitingFor()).contains("second has not refreshed");
+
+        second.turn();
+        run(first);
+        assertThat(now(first, redaction).state()).isEqualTo(State.DELETING);
+        assertThat(second.list.blocks(TENANT).live()).isEqualTo(simulation.live());
+
+        for (int i = 0; i < 130; i++) {
+            simulation.pass(Duration.ofSeconds(30));
+            first.turn();
+            second.turn();
+        }
+        run(first);
+        assertThat(now(first, redaction).waitingFor()).contains("second", "a local file");
+
+        recent.files = Optional.empty();
+        run(first);
+        second.turn();
+        run(first);
+        assertThat(now(first, redaction).state()).isEqualTo(State.DONE);
+        assertThat(now(first, redaction).warning()).isNull();
+    }
+
+    @Test
+    void aProcessThatHasCrashedIsNamedAndOneThatHasStoppedIsNot() throws IOException {
+        simulation.block(1, 11);
+        Simulation.Server first = ready();
+        simulation.new Server("crashed").turn();
+        Simulation.Server stopped = simulation.new Server("stopped");
+        stopped.turn();
+        stopped.scheduler.close();
+
+        Redaction redaction = submit(first, ids(2), false);
+        run(first);
+        assertThat(now(first, redaction).state()).isEqualTo(State.REWRITING);
+        runForHours(first);
+
+        assertThat(now(first, redaction).state()).isEqualTo(State.DONE);
+        assertThat(now(first, redaction).warning()).contains("crashed").doesNotContain("stopped");
+    }
+
+    @Test
+    void inAClusterItWaitsForBlockListsAndLiveStores() throws IOException {
+        simulation =
+                new Simulation(
+                        "{target: backend-scheduler, live_store: {complete_block_timeout: 3h}}");
+        simulation.block(11);
+        Simulation.Server server = ready();
+
+        Redaction redaction = submit(server, ids(2), false);
+        run(server);
+        simulation.pass(Duration.ofMinutes(19));
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.REWRITING);
+
+        simulation.pass(Duration.ofHours(2));
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DELETING);
+        assertThat(server.list.blocks(TENANT).compacted()).as("names the section").hasSize(1);
+
+        runForHours(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+    }
+
+    @Test
+    void theQueryIsNeverInTheSharedState() throws IOException {
+        simulation.block(1, 11);
+        Simulation.Server server = ready();
+
+        Redaction redaction = submit(server, query("{ name = \"ann@example.com\" }"), false);
+        assertThat(now(server, redaction).traces().query()).contains("ann@");
+        for (int step = 0; step < 12; step++) {
+            assertThat(sharedState()).contains(redaction.id().toString()).doesNotContain("ann@");
+            server.turn();
+            server.workAll();
+        }
+
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+        assertThat(simulation.objects.list("tenant/" + redaction.id() + "/")).isEmpty();
+    }
+
+    @Test
+    void aRedactionOfTheReleasedVersionIsMigratedAndFinished() throws IOException {
+        simulation.block(1, 11);
+        String state =
+                """
+                {"state": {"retentionSince": "2026-01-01T00:00:00Z", "jobs": [], "commits": [],
+                  "failures": [], "redactions": [{"id": "6f1d5c9e-0c1b-4d5e-9f70-2a3b4c5d6e7f",
+                  "tenant": "tenant", "what": "traces that a query finds", "dryRun": false,
+                  "query": "{ span:id = \\"000000000000000b\\" }",
+                  "requested": "2026-01-02T12:00:00Z", "recent": "", "found": 0}]}}
+                """;
+        simulation.objects.put(BackendScheduler.STATE, state.getBytes(StandardCharsets.UTF_8));
+        Simulation.Server server = ready();
+        assertThat(sharedState()).doesNotContain("span:id");
+
+        runForHours(server);
+
+        assertThat(server.scheduler.redactions().of(TENANT).getFirst().state())
+                .isEqualTo(State.DONE);
+        assertThat(simulation.spans()).containsExactly(1L);
+    }
+
+    @Test
+    void tooManyAreRefusedAndLeaveNothing() throws IOException {
+        Simulation.Server server = ready();
+        for (int i = 0; i < 100; i++) {
+            submit(server, ids(1), true);
+        }
+
+        assertThatThrownBy(() -> submit(server, ids(1), true))
+                .isInstanceOf(TooManyRedactionsException.class);
+        assertThat(simulation.objects.list("tenant/")).hasSize(100);
+    }
+
+    private String sharedState() throws IOException {
+        return new String(simulation.objects.get(BackendScheduler.STATE), StandardCharsets.UTF_8);
+    }
+
+    private void runForHours(Simulation.Server server) throws IOException {
+        for (int hour = 0; hour < 4; hour++) {
+            run(server);
+            simulation.pass(Duration.ofHours(1));
+        }
+    }
+
     private Simulation.Server ready() {
         Simulation.Server server = simulation.new Server("first");
         server.turn();
@@ -197,7 +446,7 @@ class RedactionTest {
 
     private static Redaction submit(Simulation.Server server, TraceSelector traces, boolean dryRun)
             throws IOException {
-        return server.scheduler.redactions().submit(TENANT, traces, dryRun);
+        return server.scheduler.redactions().submit(TENANT, traces, dryRun, "test");
     }
 
     private static Redaction now(Simulation.Server server, Redaction redaction) throws IOException {
@@ -209,11 +458,10 @@ class RedactionTest {
 
     private void run(Simulation.Server server) throws IOException {
         simulation.pass(Duration.ofSeconds(30));
-        server.turn();
-        server.workAll();
-        server.turn();
-        server.workAll();
-        server.turn();
-        server.turn();
+        server.poller.poll();
+        for (int step = 0; step < 8; step++) {
+            server.turn();
+            server.workAll();
+        }
     }
 }

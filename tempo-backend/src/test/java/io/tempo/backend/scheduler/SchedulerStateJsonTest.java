@@ -16,8 +16,10 @@ import io.tempo.core.model.TraceId;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 
 class SchedulerStateJsonTest {
@@ -34,7 +36,18 @@ class SchedulerStateJsonTest {
         Redaction byIds = Redaction.of(TENANT, ids, false, NOW);
         SchedulerState state =
                 new SchedulerState(
-                        NOW.minusSeconds(1),
+                        new RetentionState(
+                                NOW.minusSeconds(1),
+                                NOW,
+                                Map.of("*", "a", "b", "c"),
+                                List.of(
+                                        new RetentionState.Hold(
+                                                id(9),
+                                                TENANT,
+                                                RetentionState.Cause.CLOCK,
+                                                "why",
+                                                NOW,
+                                                Duration.ofMillis(1500)))),
                         List.of(job),
                         List.of(
                                 new Commit(job(2), Metas.meta(id(3), "vParquet5", NOW, 1, 2, 3)),
@@ -42,8 +55,13 @@ class SchedulerStateJsonTest {
                         List.of(BlockFailure.after(null, TENANT, id(5), NOW, "\"torn\"\n")),
                         List.of(
                                 byIds,
-                                byIds.withRecent("0:7").withFound(3).hiddenAt(NOW),
-                                Redaction.of(TENANT, query, true, NOW),
+                                byIds.withTraces(ids).withFound(3).rewrittenAt(NOW).hiddenAt(NOW),
+                                byIds.withList(id(8))
+                                        .withSearch(Redaction.Search.INCOMPLETE)
+                                        .withWaitingFor("a")
+                                        .withWarning("b")
+                                        .asErased(),
+                                Redaction.of(TENANT, query, true, NOW).withTraces(query),
                                 byIds.withFound(1).hiddenAt(NOW).doneAt(NOW.plusSeconds(5))));
         ObjectNode document = JsonNodeFactory.instance.objectNode().put("later", 1);
         SchedulerStateJson.write(state, document);

@@ -2,7 +2,7 @@ package io.tempo.backend.scheduler;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.job.JobResult;
+import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.worker.BlockRewriter;
 import io.tempo.core.block.BlockMeta;
@@ -56,7 +56,8 @@ final class Simulation {
     final Map<TenantId, CompactionPolicy> policies = new HashMap<>();
     final Config config;
     RecentSpans recent = RecentSpans.NONE;
-    Disk.Room disk = new Disk.Room(1L << 40, 1L << 40);
+    Disk.Room room = new Disk.Room(1L << 40, 1L << 40);
+    Disk disk = () -> room;
     private Duration passed = Duration.ZERO;
     private int blocks;
 
@@ -100,6 +101,10 @@ final class Simulation {
         final BackendScheduler scheduler;
 
         Server(String name) {
+            this(name, recent);
+        }
+
+        Server(String name, RecentSpans recent) {
             this.name = name;
             this.scheduler =
                     new BackendScheduler(
@@ -111,7 +116,8 @@ final class Simulation {
                                     new Time(clock, () -> passed.toNanos()),
                                     new SchedulerMetrics(metrics),
                                     recent,
-                                    () -> disk),
+                                    () -> disk.room(),
+                                    name),
                             name,
                             poller::poll);
         }
@@ -124,12 +130,12 @@ final class Simulation {
         }
 
         /** Does one job; empty if there is none. */
-        Optional<JobResult> work() throws IOException {
+        Optional<BlockJobResult> work() throws IOException {
             Optional<BlockJob> job = scheduler.next(name);
             if (job.isEmpty()) {
                 return Optional.empty();
             }
-            JobResult result = rewriter.run(job.get());
+            BlockJobResult result = rewriter.run(job.get());
             try {
                 scheduler.report(job.get().id(), result);
             } catch (IOException e) {
@@ -161,17 +167,21 @@ final class Simulation {
      * @param end of the last span
      */
     BlockMeta block(Instant end, long... spans) throws IOException {
+        return block(TENANT, end, spans);
+    }
+
+    BlockMeta block(TenantId tenant, Instant end, long... spans) throws IOException {
         TestSpans data = new TestSpans();
         long nanos = end.getEpochSecond() * 1_000_000_000L;
         for (long span : spans) {
             data.begin(span / 10 + 1, span, 0).time(nanos - 1_000_000, 1_000_000).end();
         }
-        return write(new UUID(0, ++blocks), data.columns());
+        return write(tenant, new UUID(0, ++blocks), data.columns());
     }
 
-    private BlockMeta write(UUID id, SpanColumns columns) throws IOException {
+    private BlockMeta write(TenantId tenant, UUID id, SpanColumns columns) throws IOException {
         BlockStore store = store();
-        BlockSpec spec = BlockSpec.of(id, TENANT.value(), BlockVersion.VPARQUET5);
+        BlockSpec spec = BlockSpec.of(id, tenant.value(), BlockVersion.VPARQUET5);
         try (BlockWriter block = store.create(spec)) {
             block.add(new SortedTraces(columns, TraceLayout.of(columns)));
             BlockMeta meta = block.finish();

@@ -2,6 +2,8 @@ package io.tempo.backend.scheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.linecorp.armeria.server.Server;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits.TraceRetention;
 
@@ -39,6 +41,7 @@ class TraceRetentionTest {
         // Traces 1, 2 and 3.
         world.block(1, 11, 21);
         server.poller.poll();
+        server.turn();
     }
 
     private static String id(long span) {
@@ -85,7 +88,8 @@ class TraceRetentionTest {
         assertThat(pass(Duration.ofMinutes(10))).isZero();
         assertThat(world.spans()).hasSize(6);
         world.pass(Duration.ofHours(1));
-        assertThat(pass(Duration.ofHours(1))).isEqualTo(1);
+        assertThat(pass(Duration.ofHours(1))).as("the deletion delay begins").isZero();
+        assertThat(pass(DAY)).isEqualTo(2);
         assertThat(world.spans()).containsExactly(2L, 11L, 12L, 22L);
     }
 

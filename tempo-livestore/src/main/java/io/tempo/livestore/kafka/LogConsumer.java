@@ -122,7 +122,7 @@ final class LogConsumer implements SpanLogListener {
         List<OwnedPartition> due = new ArrayList<>();
         for (OwnedPartition partition : partitions.values()) {
             if (partition.start() == null
-                    && partition.questions().isDue()
+                    && partition.questions().isDue(clock.instant())
                     && reader.hasLeader(partition.log())) {
                 due.add(partition);
             }
@@ -131,7 +131,7 @@ final class LogConsumer implements SpanLogListener {
             return;
         }
         if (!watch.askInBlocks()) {
-            due.forEach(partition -> partition.questions().failed());
+            due.forEach(partition -> partition.questions().failed(clock.instant()));
             return;
         }
         Instant deadline = clock.instant().plus(STARTS);
@@ -161,7 +161,7 @@ final class LogConsumer implements SpanLogListener {
                             watch.blocksNow(which.partition()));
         } catch (RetriableException e) {
             LOG.debug("Cannot find the start offset of {} yet", which, e);
-            partition.questions().failed();
+            partition.questions().failed(clock.instant());
             return;
         }
         partition.questions().succeeded();
@@ -172,7 +172,7 @@ final class LogConsumer implements SpanLogListener {
 
     private void follow(OwnedPartition partition, SpanLogReader reader) {
         ConsumerRecord<byte[], byte[]> first = partition.unfollowed();
-        if (first == null || !partition.questions().isDue()) {
+        if (first == null || !partition.questions().isDue(clock.instant())) {
             return;
         }
         try {
@@ -187,7 +187,7 @@ final class LogConsumer implements SpanLogListener {
                                     first.timestamp()));
             partition.questions().succeeded();
         } catch (RetriableException e) {
-            partition.questions().failed();
+            partition.questions().failed(clock.instant());
             LOG.debug("Cannot find the sections of {} yet", partition.log().topicPartition(), e);
         }
     }

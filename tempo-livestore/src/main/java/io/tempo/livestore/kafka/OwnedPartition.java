@@ -1,10 +1,10 @@
 package io.tempo.livestore.kafka;
 
 import io.tempo.core.ingest.IngestBackpressureException;
-import io.tempo.core.ingest.kafka.Backoff;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.SpanLogDecoder;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
+import io.tempo.core.retry.Backoff;
 import io.tempo.livestore.SectionStore;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -63,7 +63,7 @@ final class OwnedPartition implements AutoCloseable {
         this.unreadable = unreadable;
         this.decoder = new SpanLogDecoder(unreadable);
         this.clock = clock;
-        this.questions = new Backoff(clock);
+        this.questions = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(30));
     }
 
     /** Its records, and how far they were taken. */

@@ -2,6 +2,7 @@ package io.tempo.core.ingest.kafka;
 
 import io.micrometer.core.instrument.Counter;
 import io.tempo.core.config.IngestConfig;
+import io.tempo.core.retry.Backoff;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
@@ -12,6 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.time.Clock;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -38,9 +40,9 @@ final class DamagedBatches {
         final Backoff backoff;
         int tries = 1;
 
-        Damaged(long offset, Clock clock) {
+        Damaged(long offset) {
             this.offset = offset;
-            this.backoff = new Backoff(clock);
+            this.backoff = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(30));
         }
     }
 
@@ -85,14 +87,14 @@ final class DamagedBatches {
         LogPartition partition = partition(failure, reading);
         long offset = consumer.position(partition.topicPartition());
         if (!isWaiting(partition) && !partition.gaps().containsKey(offset)) {
-            Damaged damaged = new Damaged(offset, clock);
+            Damaged damaged = new Damaged(offset);
             waiting.put(partition, damaged);
             LOG.warn(
                     "{} cannot be read at offset {}, which is tried again: {}",
                     partition.topicPartition(),
                     offset,
                     failure.getMessage());
-            listener.unreadable(partition, offset, damaged.backoff.failed());
+            listener.unreadable(partition, offset, damaged.backoff.failed(clock.instant()));
         }
         return partition;
     }
@@ -136,7 +138,7 @@ final class DamagedBatches {
      */
     long readableFrom(LogPartition partition, SpanLogListener listener) {
         Damaged damaged = waiting.get(partition);
-        if (!damaged.backoff.isDue()) {
+        if (!damaged.backoff.isDue(clock.instant())) {
             return -1;
         }
         long next = -1;
@@ -148,7 +150,7 @@ final class DamagedBatches {
             LOG.debug("{} is not tried again yet", partition.topicPartition(), e);
         }
         if (next < 0) {
-            listener.unreadable(partition, damaged.offset, damaged.backoff.failed());
+            listener.unreadable(partition, damaged.offset, damaged.backoff.failed(clock.instant()));
             return -1;
         }
         waiting.remove(partition);

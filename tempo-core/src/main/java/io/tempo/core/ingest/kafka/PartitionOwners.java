@@ -1,6 +1,7 @@
 package io.tempo.core.ingest.kafka;
 
 import io.tempo.core.config.IngestConfig;
+import io.tempo.core.retry.Backoff;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -10,6 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -95,7 +97,7 @@ public final class PartitionOwners implements AutoCloseable {
     }
 
     private void keepCurrent() {
-        Duration backoff = INTERVAL;
+        Backoff backoff = new Backoff(INTERVAL, LONGEST_BACKOFF);
         try {
             while (!isClosed()) {
                 Admin admin = null;
@@ -103,7 +105,7 @@ public final class PartitionOwners implements AutoCloseable {
                     admin = clients.admin(settings);
                     while (!isClosed()) {
                         refresh(admin);
-                        backoff = INTERVAL;
+                        backoff.succeeded();
                         pause(INTERVAL, true);
                     }
                 } catch (ExecutionException | KafkaException e) {
@@ -116,9 +118,7 @@ public final class PartitionOwners implements AutoCloseable {
                         admin.close(Duration.ZERO);
                     }
                 }
-                pause(backoff, false);
-                Duration doubled = backoff.multipliedBy(2);
-                backoff = doubled.compareTo(LONGEST_BACKOFF) < 0 ? doubled : LONGEST_BACKOFF;
+                pause(backoff.failed(Instant.now()), false);
             }
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();

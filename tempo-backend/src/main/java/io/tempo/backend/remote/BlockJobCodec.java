@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 
 import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.FoundTraces;
 import io.tempo.backend.job.JobKind;
-import io.tempo.backend.job.JobResult;
 import io.tempo.backend.job.TraceChoice;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.block.BlockMeta;
@@ -30,12 +30,12 @@ import java.util.List;
 import java.util.UUID;
 
 /** Jobs and their results as messages. */
-final class JobCodec {
+final class BlockJobCodec {
 
     /** Of the messages; workers and schedulers of another one do not understand each other. */
     static final int PROTOCOL = 2;
 
-    private JobCodec() {}
+    private BlockJobCodec() {}
 
     // ---- jobs ----
 
@@ -46,20 +46,13 @@ final class JobCodec {
             rewrite.addInputs(ByteString.copyFrom(BlockMetaJson.write(input)));
             ids.addInput(input.blockId().toString());
         }
-        if (job.drop() != null) {
-            rewrite.setCountOnly(job.drop().countOnly());
-            switch (job.drop().traces()) {
-                case TraceSelector selected -> rewrite.setSelected(encode(selected));
-                case ExpiredTraces expired -> rewrite.setExpired(encode(expired));
-                case FoundTraces found ->
-                        found.lists()
-                                .forEach(l -> rewrite.getFoundBuilder().addLists(l.toString()));
-            }
-            if (job.drop().others() != null) {
-                rewrite.setSearch(true);
-                for (BlockMeta other : job.drop().others()) {
-                    rewrite.addOthers(ByteString.copyFrom(BlockMetaJson.write(other)));
-                }
+        switch (job.operation()) {
+            case BlockJob.Merge _ -> {}
+            case BlockJob.Drop(TraceChoice traces) -> encode(traces, rewrite);
+            case BlockJob.Count(TraceChoice traces) -> encode(traces, rewrite.setCountOnly(true));
+            case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) -> {
+                encode(traces, rewrite.setCountOnly(true).setSearch(true));
+                others.forEach(o -> rewrite.addOthers(ByteString.copyFrom(BlockMetaJson.write(o))));
             }
         }
         return NextJobResponse.newBuilder()
@@ -69,6 +62,16 @@ final class JobCodec {
                         JobDetail.newBuilder().setTenant(job.tenant().value()).setCompaction(ids))
                 .setRewrite(rewrite)
                 .build();
+    }
+
+    private static void encode(TraceChoice traces, BlockRewrite.Builder rewrite) {
+        switch (traces) {
+            case TraceSelector selected -> rewrite.setSelected(encode(selected));
+            case ExpiredTraces expired -> rewrite.setExpired(encode(expired));
+            case FoundTraces found ->
+                    rewrite.getFoundBuilder()
+                            .addAllLists(found.lists().stream().map(UUID::toString).toList());
+        }
     }
 
     private static SelectedTraces encode(TraceSelector traces) {
@@ -107,7 +110,8 @@ final class JobCodec {
         return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
     }
 
-    private static BlockJob.Drop drop(BlockRewrite rewrite, String place) throws IOException {
+    private static BlockJob.Operation operation(BlockRewrite rewrite, String place)
+            throws IOException {
         TraceChoice traces =
                 switch (rewrite.getDropCase()) {
                     case DROP_NOT_SET -> null;
@@ -120,12 +124,12 @@ final class JobCodec {
                                             .toList());
                 };
         if (traces == null) {
-            return null;
+            return new BlockJob.Merge();
         }
-        return new BlockJob.Drop(
-                traces,
-                rewrite.getCountOnly(),
-                rewrite.getSearch() ? metas(rewrite.getOthersList(), place) : null);
+        if (rewrite.getSearch()) {
+            return new BlockJob.Search(traces, metas(rewrite.getOthersList(), place));
+        }
+        return rewrite.getCountOnly() ? new BlockJob.Count(traces) : new BlockJob.Drop(traces);
     }
 
     private static List<BlockMeta> metas(List<ByteString> encoded, String place)
@@ -173,7 +177,7 @@ final class JobCodec {
                     new TenantId(job.getDetail().getTenant()),
                     inputs,
                     UUID.fromString(job.getRewrite().getOutput()),
-                    drop(job.getRewrite(), place));
+                    operation(job.getRewrite(), place));
         } catch (IllegalArgumentException e) {
             throw new IOException("job " + job.getJobId() + ": " + e.getMessage(), e);
         }
@@ -204,9 +208,9 @@ final class JobCodec {
         return update(job, JobStatus.JOB_STATUS_RUNNING).build();
     }
 
-    static UpdateJobStatusRequest encode(UUID job, JobResult result) {
+    static UpdateJobStatusRequest encode(UUID job, BlockJobResult result) {
         return switch (result) {
-            case JobResult.Rewritten(BlockMeta block) -> {
+            case BlockJobResult.Rewritten(BlockMeta block) -> {
                 UpdateJobStatusRequest.Builder done = update(job, JobStatus.JOB_STATUS_SUCCEEDED);
                 if (block != null) {
                     done.setBlock(ByteString.copyFrom(BlockMetaJson.write(block)));
@@ -214,16 +218,16 @@ final class JobCodec {
                 }
                 yield done.build();
             }
-            case JobResult.Unchanged(long found) ->
+            case BlockJobResult.Unchanged(long found) ->
                     update(job, JobStatus.JOB_STATUS_SUCCEEDED).setFound(found).build();
-            case JobResult.Damaged(UUID input, String reason) ->
+            case BlockJobResult.Damaged(UUID input, String reason) ->
                     update(job, JobStatus.JOB_STATUS_FAILED)
                             .setDamagedInput(input.toString())
                             .setError(reason)
                             .build();
-            case JobResult.Failed(String reason) ->
+            case BlockJobResult.Failed(String reason) ->
                     update(job, JobStatus.JOB_STATUS_FAILED).setError(reason).build();
-            case JobResult.Returned _ ->
+            case BlockJobResult.Returned _ ->
                     update(job, JobStatus.JOB_STATUS_FAILED).setReturned(true).build();
         };
     }
@@ -238,12 +242,12 @@ final class JobCodec {
      * @throws IOException if it cannot be understood
      * @throws IllegalArgumentException likewise
      */
-    static JobResult decode(UpdateJobStatusRequest update) throws IOException {
+    static BlockJobResult decode(UpdateJobStatusRequest update) throws IOException {
         if (update.hasFound()) {
-            return new JobResult.Unchanged(update.getFound());
+            return new BlockJobResult.Unchanged(update.getFound());
         }
         if (update.getStatus() == JobStatus.JOB_STATUS_SUCCEEDED) {
-            return new JobResult.Rewritten(
+            return new BlockJobResult.Rewritten(
                     update.getBlock().isEmpty()
                             ? null
                             : BlockMetaJson.read(
@@ -251,11 +255,11 @@ final class JobCodec {
                                     "the block of job " + update.getJobId()));
         }
         if (update.getReturned()) {
-            return new JobResult.Returned();
+            return new BlockJobResult.Returned();
         }
         return update.getDamagedInput().isEmpty()
-                ? new JobResult.Failed(update.getError())
-                : new JobResult.Damaged(
+                ? new BlockJobResult.Failed(update.getError())
+                : new BlockJobResult.Damaged(
                         UUID.fromString(update.getDamagedInput()), update.getError());
     }
 }

@@ -24,7 +24,7 @@ import java.util.List;
  * Finds traces of a block, as searches do: a trace of which a part matches is put together from all
  * blocks and has to match as a whole. For one thread.
  */
-final class TraceSearch {
+final class RedactionSearch {
 
     /** Spans that are put together before they are judged. */
     private static final int MOST_SPANS = 100_000;
@@ -39,7 +39,7 @@ final class TraceSearch {
      * @param filter finds the traces
      * @param others blocks that may have other parts of them
      */
-    TraceSearch(BlockStore store, TraceFilter filter, List<BlockMeta> others) {
+    RedactionSearch(BlockStore store, TraceFilter filter, List<BlockMeta> others) {
         this.store = store;
         this.filter = filter;
         this.others = others;

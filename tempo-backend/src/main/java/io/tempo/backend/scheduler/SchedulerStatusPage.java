@@ -5,14 +5,18 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.server.TextTable;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 
 /** What the scheduler is doing, for people. */
-final class StatusText {
+final class SchedulerStatusPage {
 
     private static final int MOST_FINISHED = 20;
 
@@ -20,15 +24,22 @@ final class StatusText {
     private final Instant now;
     private final StringBuilder text = new StringBuilder();
 
-    private StatusText(SchedulerContext context) {
+    private SchedulerStatusPage(SchedulerContext context) {
         this.context = context;
         this.now = context.time().now();
     }
 
     /** The page of the scheduler that looks after the blocks. */
-    static String of(SchedulerContext context, SchedulerState state, FinishedJobs finished) {
-        StatusText page = new StatusText(context);
+    static String of(
+            SchedulerContext context,
+            SchedulerState state,
+            FinishedJobs finished,
+            ExpiredBlocks expired,
+            RetentionHolds holds) {
+        SchedulerStatusPage page = new SchedulerStatusPage(context);
         page.blocks(state);
+        page.expired(state.retention(), expired);
+        page.holds(state.retention(), holds);
         page.running(state);
         page.setAside(state);
         page.finished(finished);
@@ -62,6 +73,45 @@ final class StatusText {
         if (!state.commits().isEmpty()) {
             text.append(state.commits().size()).append(" commits are not finished\n");
         }
+    }
+
+    private void expired(RetentionState retention, ExpiredBlocks expired) {
+        title("Expired blocks (restored if retention keeps them again)");
+        TextTable table =
+                new TextTable("TENANT", "BLOCKS", "BYTES", "NEWEST", "DELETION", "REASON");
+        for (TenantId tenant : new TreeSet<>(context.blocks().tenants())) {
+            Map<ExpiredBlocks.Expiry, List<BlockMeta>> groups = new LinkedHashMap<>();
+            try {
+                for (ExpiredBlocks.Expired block : expired.of(tenant)) {
+                    groups.computeIfAbsent(block.expiry(), _ -> new ArrayList<>())
+                            .add(block.meta());
+                }
+            } catch (IOException e) {
+                table.row(tenant, "?", "?", "?", "?", String.valueOf(e.getMessage()));
+            }
+            groups.forEach(
+                    (expiry, blocks) ->
+                            table.row(
+                                    tenant,
+                                    number(blocks.size()),
+                                    number(RetentionPlan.bytes(blocks)),
+                                    ago(RetentionPlan.oldestFirst(blocks).getLast().endTime()),
+                                    retention.isHeld(expiry.hold()) ? "delayed" : "scheduled",
+                                    expiry.reason()));
+        }
+        text.append(table);
+    }
+
+    private void holds(RetentionState retention, RetentionHolds holds) {
+        if (retention.holds().isEmpty()) {
+            return;
+        }
+        title("Delayed deletions (backend_worker.compaction.bulk_delete_delay)");
+        TextTable table = new TextTable("TENANT", "RUNNING TIME LEFT", "CAUSE");
+        for (RetentionState.Hold hold : retention.holds()) {
+            table.row(hold.tenant(), seconds(holds.remaining(hold)), hold.detail());
+        }
+        text.append(table);
     }
 
     private void running(SchedulerState state) {

@@ -5,7 +5,7 @@ import io.tempo.core.block.BlockMeta;
 import java.util.UUID;
 
 /** What has become of a {@link BlockJob}. */
-public sealed interface JobResult {
+public sealed interface BlockJobResult {
 
     /**
      * The new block is written, and waits to be published.
@@ -13,25 +13,25 @@ public sealed interface JobResult {
      * @param output what its {@code meta.json} is to say; null if no trace stays, so that there is
      *     no block
      */
-    record Rewritten(BlockMeta output) implements JobResult {}
+    record Rewritten(BlockMeta output) implements BlockJobResult {}
 
     /**
      * No block was written: nothing is to be dropped, or traces were only to be counted.
      *
      * @param found how many traces are to be dropped
      */
-    record Unchanged(long found) implements JobResult {}
+    record Unchanged(long found) implements BlockJobResult {}
 
     /**
      * An input cannot be read. The others are not to blame.
      *
      * @param reason names the object, and says what is wrong with it
      */
-    record Damaged(UUID input, String reason) implements JobResult {}
+    record Damaged(UUID input, String reason) implements BlockJobResult {}
 
     /** Something else went wrong, and may not the next time. */
-    record Failed(String reason) implements JobResult {}
+    record Failed(String reason) implements BlockJobResult {}
 
     /** The worker stops before the job is done. */
-    record Returned() implements JobResult {}
+    record Returned() implements BlockJobResult {}
 }

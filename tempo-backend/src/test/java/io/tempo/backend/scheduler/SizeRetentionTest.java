@@ -2,7 +2,11 @@ package io.tempo.backend.scheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.linecorp.armeria.server.Server;
+
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.ObjectInfo;
 
 import org.junit.jupiter.api.Test;
 
@@ -10,7 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-class SizeLimitsTest {
+class SizeRetentionTest {
 
     private static final Duration HOUR = Duration.ofHours(1);
     private static final long GB = 1L << 30;
@@ -34,7 +38,7 @@ class SizeLimitsTest {
 
     @Test
     void theOldestBlocksOfATenantGo() throws IOException {
-        long size = SizeLimits.bytes(blocks(4));
+        long size = RetentionPlan.bytes(blocks(4));
         world.policies.put(Simulation.TENANT, policy(2 * size + size / 2, false));
         world.new Server("a").turn();
 
@@ -71,29 +75,76 @@ class SizeLimitsTest {
     @Test
     void aFullDiskTakesBackWhatMergesLeftAndThenTheOldestBlocks() throws IOException {
         Simulation small = onSmallDisk(true);
-        small.disk = new Disk.Room(MB, MB);
+        small.room = new Disk.Room(MB, MB);
         Simulation.Server server = small.new Server("a");
         BlockMeta input = small.block(6);
         server.turn();
         assertThat(server.workAll()).isEqualTo(1);
         String folder = "tenant/" + input.blockId() + "/";
         small.pass(Duration.ofMinutes(1));
-
-        small.disk = new Disk.Room(MB, 200_000);
+        long[] capacity = {used(small) + 200_000};
+        small.disk = () -> new Disk.Room(MB, capacity[0] - used(small));
         server.scheduler.watchDisk();
         assertThat(small.objects.list(folder)).isNotEmpty();
 
-        small.disk = new Disk.Room(MB, 199_999);
+        capacity[0]--;
         server.scheduler.watchDisk();
         assertThat(small.objects.list(folder)).isEmpty();
+        assertThat(small.spans()).containsExactly(1L, 2L, 3L, 4L, 5L, 6L);
+
+        capacity[0] = used(small) + 199_999;
+        server.scheduler.watchDisk();
         assertThat(small.spans()).containsExactly(2L, 3L, 4L, 5L, 6L);
 
-        for (int i = 0; i < 5; i++) {
-            small.pass(Duration.ofMinutes(1));
-            server.scheduler.watchDisk();
-        }
+        capacity[0] = 0;
+        server.scheduler.watchDisk();
         assertThat(server.list.blocks(Simulation.TENANT).compacted()).isEmpty();
         assertThat(small.spans()).as("as much as is to be free").containsExactly(4L, 5L, 6L);
+    }
+
+    /** Magnified, so that a block takes about as much as {@link RetentionPlan#bytes} estimates. */
+    private static long used(Simulation simulation) throws IOException {
+        return 6 * simulation.objects.list("").stream().mapToLong(ObjectInfo::size).sum();
+    }
+
+    @Test
+    void deletingPausesWhileItFreesNothing() throws IOException {
+        Simulation small = onSmallDisk(true);
+        for (int span = 6; span <= 9; span++) {
+            small.pass(HOUR);
+            small.block(span);
+        }
+        Simulation.Server server = small.new Server("a");
+        server.turn();
+        small.room = new Disk.Room(MB, 1000);
+        for (int i = 0; i < 9; i++) {
+            server.scheduler.watchDisk();
+            small.pass(Duration.ofMinutes(1));
+        }
+        assertThat(small.live()).hasSize(7);
+
+        long capacity = used(small) + 100_000; // the snapshot is gone
+        small.disk = () -> new Disk.Room(MB, capacity - used(small));
+        server.scheduler.watchDisk();
+        assertThat(small.live()).hasSize(5);
+    }
+
+    @Test
+    void aTenantThatMayNotBeDeletedFromCostsOthersNothing() throws IOException {
+        Simulation small = new Simulation("backend_worker: {compaction: {max_bytes: 300KB}}");
+        TenantId frozen = new TenantId("frozen");
+        small.policies.put(frozen, new CompactionPolicy(true, HOUR, Simulation.KEEP.retention()));
+        for (int span = 1; span <= 4; span++) {
+            small.pass(HOUR);
+            small.block(span);
+            small.block(frozen, small.clock.instant(), span);
+        }
+        Simulation.Server server = small.new Server("a");
+
+        server.turn();
+
+        assertThat(small.spans()).containsExactly(3L, 4L);
+        assertThat(server.store.list(frozen).live()).hasSize(4);
     }
 
     @Test
@@ -101,7 +152,7 @@ class SizeLimitsTest {
         Simulation small = onSmallDisk(false);
         Simulation.Server server = small.new Server("a");
         server.turn();
-        small.disk = new Disk.Room(MB, 0);
+        small.room = new Disk.Room(MB, 0);
         server.scheduler.watchDisk();
 
         assertThat(small.spans()).containsExactly(1L, 2L, 3L, 4L, 5L);
@@ -113,10 +164,10 @@ class SizeLimitsTest {
         world.block(2);
         Simulation.Server server = world.new Server("a");
         server.turn();
-        world.disk = new Disk.Room(100 * GB, 2 * GB);
+        world.room = new Disk.Room(100 * GB, 2 * GB);
         assertThat(server.workAll()).isZero();
 
-        world.disk = new Disk.Room(100 * GB, 3 * GB);
+        world.room = new Disk.Room(100 * GB, 3 * GB);
         world.pass(HOUR);
         assertThat(server.workAll()).isEqualTo(1);
     }

@@ -1,0 +1,62 @@
+package io.tempo.backend.redaction;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+
+import io.tempo.backend.job.TraceSelector;
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.blocks.BlockStore;
+
+import java.io.IOException;
+import java.time.DateTimeException;
+import java.util.Optional;
+
+/**
+ * Stores the ids or the query of each open redaction in {@code <tenant>/<id>/redaction.json}.
+ *
+ * <p>A query can be as sensitive as the traces. The shared state is rewritten every few seconds, so
+ * a versioned bucket would keep thousands of copies of it there. This object is written once, next
+ * to the tenant's blocks, and is deleted with them. Thread-safe.
+ */
+public final class RedactionSelectors {
+
+    private static final JsonMapper JSON = new JsonMapper();
+
+    private final ObjectStore objects;
+
+    public RedactionSelectors(ObjectStore objects) {
+        this.objects = objects;
+    }
+
+    private static String key(Redaction redaction) {
+        return BlockStore.key(redaction.tenant(), redaction.id(), "redaction.json");
+    }
+
+    /** Stores the selector of a redaction. */
+    public void put(Redaction redaction, TraceSelector traces) throws IOException {
+        objects.put(key(redaction), JSON.writeValueAsBytes(RedactionJson.write(traces)));
+    }
+
+    /** The selector of a redaction; empty if its object is missing or malformed. */
+    public Optional<TraceSelector> get(Redaction redaction) throws IOException {
+        if (redaction.traces() != null) {
+            return Optional.of(redaction.traces());
+        }
+        try {
+            JsonNode json = JSON.readTree(objects.get(key(redaction)));
+            return Optional.of(RedactionJson.readSelector(json));
+        } catch (NoSuchObjectException
+                | JsonProcessingException
+                | IllegalArgumentException
+                | DateTimeException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Deletes the selector of a redaction, if it exists. */
+    public void delete(Redaction redaction) throws IOException {
+        objects.delete(key(redaction));
+    }
+}

@@ -1,0 +1,74 @@
+package io.tempo.core.ingest.kafka;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectStore;
+
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * How far a partition of the span log is in blocks, recorded in the bucket that has the blocks.
+ *
+ * <p>Kafka's committed offsets belong to a consumer group. Without this record, a new group name or
+ * forgotten offsets would turn old records into blocks again, which duplicates spans and restores
+ * redacted ones. Stored as {@code span-log.<topic>.<partition>.json}: {@code {"topicId": …,
+ * "offset": …, "idleEnd": …}}.
+ *
+ * @param topicId tells the topic from a later one of the same name
+ * @param offset the first record of the next section
+ * @param idleEnd the records from {@code offset} up to this offset have no spans
+ */
+public record PartitionCheckpoint(String topicId, long offset, long idleEnd) {
+
+    private static final JsonMapper JSON = new JsonMapper();
+
+    /** The key of a partition's checkpoint. It is not in a folder, which would be a tenant. */
+    public static String key(String topic, int partition) {
+        return "span-log." + topic + "." + partition + ".json";
+    }
+
+    /**
+     * Reads the checkpoint of a partition; empty if there is none.
+     *
+     * @throws IOException naming the object, if it is unreadable or malformed
+     */
+    public static Optional<PartitionCheckpoint> read(
+            ObjectStore objects, String topic, int partition) throws IOException {
+        String key = key(topic, partition);
+        JsonNode json;
+        try {
+            json = JSON.readTree(objects.get(key));
+        } catch (NoSuchObjectException none) {
+            return Optional.empty();
+        } catch (JsonProcessingException e) {
+            json = MissingNode.getInstance();
+        }
+        if (!json.path("topicId").isTextual() || !json.path("offset").isIntegralNumber()) {
+            throw new IOException(
+                    key
+                            + " is damaged: expected JSON with topicId and offset; repair or delete"
+                            + " it");
+        }
+        return Optional.of(
+                new PartitionCheckpoint(
+                        json.get("topicId").asText(),
+                        json.get("offset").asLong(),
+                        json.path("idleEnd").asLong()));
+    }
+
+    /** Replaces the checkpoint of a partition. */
+    public void write(ObjectStore objects, String topic, int partition) throws IOException {
+        ObjectNode json =
+                JSON.createObjectNode()
+                        .put("topicId", topicId)
+                        .put("offset", offset)
+                        .put("idleEnd", idleEnd);
+        objects.put(key(topic, partition), JSON.writeValueAsBytes(json));
+    }
+}

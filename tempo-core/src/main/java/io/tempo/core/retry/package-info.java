@@ -1,0 +1,2 @@
+/** Exponential back-off for work that is retried. */
+package io.tempo.core.retry;
