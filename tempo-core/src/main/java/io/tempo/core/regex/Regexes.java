@@ -137,7 +137,8 @@ public final class Regexes {
         return pattern.indexOf(c, start, Math.min(pattern.length(), start + 16));
     }
 
-    private static int classEnd(String pattern, int start) {
+    /** The position behind the character class that begins at {@code start}. */
+    static int classEnd(String pattern, int start) {
         int pos = start + 1;
         if (pos < pattern.length() && pattern.charAt(pos) == '^') {
             pos++;

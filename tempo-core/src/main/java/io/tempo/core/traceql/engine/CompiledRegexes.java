@@ -3,6 +3,7 @@ package io.tempo.core.traceql.engine;
 import com.google.re2j.Pattern;
 
 import io.tempo.core.regex.Regexes;
+import io.tempo.core.regex.RequiredText;
 
 import java.util.Arrays;
 import java.util.Map;
@@ -31,7 +32,10 @@ final class CompiledRegexes {
         } catch (IllegalArgumentException e) {
             throw new TraceQlEvaluationException("invalid regular expression: " + e.getMessage());
         }
+        RequiredText required = RequiredText.of(pattern);
         return (bytes, offset, length) ->
-                regex.matcher(Arrays.copyOfRange(bytes, offset, offset + length)).matches();
+                required.mayMatch(bytes, offset, offset + length)
+                        && regex.matcher(Arrays.copyOfRange(bytes, offset, offset + length))
+                                .matches();
     }
 }
