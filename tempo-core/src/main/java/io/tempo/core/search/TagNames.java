@@ -10,16 +10,15 @@ import io.tempo.core.traceql.engine.SearchStats;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * Collects the keys of attributes from any number of tables. Thread-safe.
  *
- * <p>Source of the list of intrinsics: observed answers of Tempo ({@code http-api.md} 6.1).
+ * <p>Source of the list of intrinsics: observed answers of Tempo.
  */
 public final class TagNames {
 
@@ -52,7 +51,7 @@ public final class TagNames {
                     "trace:rootService",
                     "traceDuration");
 
-    private final Map<AttributeScope, SortedSet<String>> names =
+    private final Map<AttributeScope, Set<String>> names =
             new EnumMap<>(AttributeScope.class);
     private final QueryPlan filter;
     private final int limitPerScope;
@@ -72,7 +71,7 @@ public final class TagNames {
         this.limitPerScope = limitPerScope;
         this.maxBytes = maxBytes;
         for (AttributeScope scope : scopes) {
-            names.put(scope, new TreeSet<>());
+            names.put(scope, new HashSet<>());
         }
         if (scopes.contains(AttributeScope.RESOURCE)) {
             add(AttributeScope.RESOURCE, "service.name");
@@ -131,7 +130,7 @@ public final class TagNames {
     }
 
     private synchronized void add(AttributeScope scope, String key) {
-        SortedSet<String> known = names.get(scope);
+        Set<String> known = names.get(scope);
         if (!full && known.add(key)) {
             bytes += key.getBytes(StandardCharsets.UTF_8).length;
             full =
@@ -148,7 +147,7 @@ public final class TagNames {
     /** The keys so far, sorted; scopes without any are there too. */
     public synchronized Map<AttributeScope, List<String>> names() {
         Map<AttributeScope, List<String>> copy = new EnumMap<>(AttributeScope.class);
-        names.forEach((scope, keys) -> copy.put(scope, List.copyOf(keys)));
+        names.forEach((scope, keys) -> copy.put(scope, keys.stream().sorted().toList()));
         return copy;
     }
 }
