@@ -7,8 +7,15 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaClass;
 import org.junit.jupiter.api.Test;
+
+import java.util.Map;
+import java.util.stream.Stream;
 
 /** The arrows between packages, as {@code docs/architecture.md} draws them. */
 class ArchitectureTest {
@@ -64,6 +71,80 @@ class ArchitectureTest {
     @Test
     void corePackagesHaveNoCycles() {
         slices().matching("io.tempo.core.(**)").should().beFreeOfCycles()
+                .check(MainClasses.ALL);
+    }
+
+    /** The API and gRPC are above the frontend; the frontend and queriers share only jobs. */
+    @Test
+    void querierHasLayers() {
+        mayUse("querier.job", "querier");
+        mayUse("querier.frontend", "querier", "querier.job");
+        mayUse("querier", "querier", "querier.job");
+        mayUse("querier.remote", "querier", "querier", "querier.frontend", "querier.job");
+        slices().matching("io.tempo.querier.(**)").should().beFreeOfCycles().check(MainClasses.ALL);
+    }
+
+    /** The schema is below the records, and the loader above them. */
+    @Test
+    void configurationHasLayers() {
+        mayUse("core.config.schema", "core.config");
+        mayUse("core.config", "core.config", "core.config.schema");
+    }
+
+    /** Block lists and leases are built on object stores, and do not know each other. */
+    @Test
+    void storageHasLayers() {
+        mayUse("core.storage", "core.storage");
+        mayUse("core.storage.blocks", "core.storage", "core.storage", "core.storage.blocks..");
+        mayUse("core.storage.lease", "core.storage", "core.storage");
+    }
+
+    @Test
+    void traceQlKnowsNeitherItsUsersNorStorage() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.tempo.core.traceql..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "io.tempo.core.search..",
+                        "io.tempo.core.config..",
+                        "io.tempo.core.block..",
+                        "io.tempo.core.storage..")
+                .check(MainClasses.ALL);
+    }
+
+    /** Classes that protobuf generates do not count. */
+    @Test
+    void noPackageHasSeventyFiles() {
+        Map<String, Long> files =
+                MainClasses.ALL.stream()
+                        .filter(JavaClass::isTopLevelClass)
+                        .filter(type -> !isGenerated(type))
+                        .collect(groupingBy(JavaClass::getPackageName, counting()));
+        assertThat(files)
+                .isNotEmpty()
+                .allSatisfy((name, count) -> assertThat(count).as(name).isLessThan(70));
+    }
+
+    private static boolean isGenerated(JavaClass type) {
+        return type.isAssignableTo("com.google.protobuf.MessageOrBuilder")
+                || type.isAssignableTo("com.google.protobuf.ProtocolMessageEnum");
+    }
+
+    /** Of the packages in and below {@code family}, one uses only itself and the allowed ones. */
+    private static void mayUse(String name, String family, String... allowed) {
+        String[] packages =
+                Stream.concat(Stream.of(name), Stream.of(allowed))
+                        .map(one -> "io.tempo." + one)
+                        .toArray(String[]::new);
+        noClasses()
+                .that()
+                .resideInAPackage("io.tempo." + name)
+                .should()
+                .dependOnClassesThat(
+                        resideInAPackage("io.tempo." + family + "..")
+                                .and(not(resideInAnyPackage(packages))))
                 .check(MainClasses.ALL);
     }
 
