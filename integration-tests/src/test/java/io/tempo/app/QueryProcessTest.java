@@ -65,6 +65,20 @@ class QueryProcessTest {
     }
 
     @Test
+    void conditionsNeedNoBraces() {
+        assertThat(lines("search", "status = error", "--limit", "3").subList(0, 4))
+                .isEqualTo(lines("search", "{ status = error }", "--limit", "3").subList(0, 4));
+    }
+
+    @Test
+    void aSearchWithAMetricsQueryNamesTheRightCommand() {
+        Outcome outcome =
+                Outcome.of("query", "search", "{} | rate()", "--url", tempo.http("").toString());
+        assertThat(outcome.code()).isEqualTo(2);
+        assertThat(outcome.err()).contains("tempo query metrics");
+    }
+
+    @Test
     void fromATagToItsValues() {
         List<String> tags = lines("tags", "--scope", "resource");
         assertThat(tags).contains("resource.service.name").allMatch(t -> t.startsWith("resource."));

@@ -42,6 +42,9 @@ final class SearchCommand extends ApiCommand {
 
     @Override
     ApiRequest request() {
+        if (TypedQuery.isMetrics(query)) {
+            throw wrong("this is a metrics query: run it with 'tempo query metrics'");
+        }
         if (limit < 1) {
             throw wrong("--limit takes a positive number: got " + limit);
         }
@@ -49,7 +52,7 @@ final class SearchCommand extends ApiCommand {
             throw wrong("--spss takes a positive number: got " + spansPerSpanSet);
         }
         return new ApiRequest("api", "search")
-                .with("q", query)
+                .with("q", TypedQuery.completed(query))
                 .with(times.range())
                 .with("limit", limit)
                 .with("spss", spansPerSpanSet);

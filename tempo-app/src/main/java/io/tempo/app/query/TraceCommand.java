@@ -49,7 +49,7 @@ final class TraceCommand extends ApiCommand {
             throw wrong(Cells.clean(e.getMessage()));
         }
         return new ApiRequest("api", "v2", "traces", id)
-                .with("q", query)
+                .with("q", TypedQuery.completed(query))
                 .with("keep_hierarchy", query == null ? null : "true");
     }
 
