@@ -103,7 +103,7 @@ class OutlineTest {
         JsonNode outline = outline(TRACE.toHex(), "");
         assertThat(texts(outline, "name"))
                 .containsExactly("root", "call", "serve", "work", "lost", "egg", "hen");
-        assertThat(numbers(outline, "parent")).containsExactly(-1, 0, 1, 2, 7, 6, -1);
+        assertThat(numbers(outline, "parent")).containsExactly(-1, 0, 1, 2, 7, -1, 5);
         assertThat(outline.path("spans").path("id")).hasSize(8);
         assertThat(outline.path("spans").path("id").path(7).asText()).isEqualTo("0000000000000063");
         assertThat(texts(outline, "service")).containsOnly("shop").hasSize(7);

@@ -2,11 +2,11 @@ package io.tempo.app.export;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 
-import io.tempo.core.block.AnyValueJson;
 import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.otlp.AnyValueJson;
 
 import java.nio.charset.StandardCharsets;
 

@@ -1,10 +1,9 @@
 package io.tempo.app.query;
 
+import io.tempo.core.columns.SpanParents;
+
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
@@ -33,8 +32,7 @@ final class TraceTree {
                                         (Integer span) -> spans.get(span).startNanos()))
                         .mapToInt(Integer::intValue)
                         .toArray();
-        this.parent = parents(spans);
-        cutCircles();
+        this.parent = parents(spans, byStart);
         this.firstChild = filled(size);
         this.nextSibling = filled(size);
         // From the last on, each put before its siblings: lists come out in order of start.
@@ -56,38 +54,21 @@ final class TraceTree {
         return links;
     }
 
-    private static int[] parents(TraceSpans spans) {
-        Map<String, Integer> byId = new HashMap<>();
-        for (int span = 0; span < spans.size(); span++) {
-            byId.putIfAbsent(spans.get(span).id(), span);
+    private static int[] parents(TraceSpans spans, int[] byStart) {
+        // The server has given spans that shared an id their own, so kinds do not matter.
+        SpanParents tree =
+                SpanParents.of(
+                        Arrays.stream(byStart).mapToObj(spans::get).toList(),
+                        TraceSpans.Span::id,
+                        TraceSpans.Span::parentId,
+                        "",
+                        span -> 0);
+        int[] parents = new int[byStart.length];
+        for (int i = 0; i < byStart.length; i++) {
+            int parent = tree.presentParent(i);
+            parents[byStart[i]] = parent == SpanParents.NONE ? NONE : byStart[parent];
         }
-        int[] parent = filled(spans.size());
-        for (int span = 0; span < parent.length; span++) {
-            String id = spans.get(span).parentId();
-            if (!id.isEmpty()) {
-                parent[span] = byId.getOrDefault(id, NONE);
-            }
-        }
-        return parent;
-    }
-
-    /** Walks up from each span, the earliest first; who meets its own way again becomes a root. */
-    private void cutCircles() {
-        BitSet rooted = new BitSet(parent.length);
-        BitSet way = new BitSet(parent.length);
-        for (int start : byStart) {
-            way.clear();
-            int span = start;
-            while (span != NONE && !rooted.get(span)) {
-                if (way.get(span)) {
-                    parent[span] = NONE;
-                    break;
-                }
-                way.set(span);
-                span = parent[span];
-            }
-            rooted.or(way);
-        }
+        return parents;
     }
 
     TraceSpans spans() {

@@ -3,6 +3,7 @@ package io.tempo.core.block;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.ArrayValue;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.otlp.AnyValueJson;
 
 import java.io.IOException;
 

@@ -5,6 +5,7 @@ import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.otlp.AnyValueJson;
 import io.tempo.core.parquet.LeafData;
 
 /** Makes leaves out of attribute entries. Not thread-safe. */

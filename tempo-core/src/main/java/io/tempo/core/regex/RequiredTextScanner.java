@@ -10,8 +10,7 @@ final class RequiredTextScanner {
 
     private static final RequiredText NOTHING = new RequiredText.All(List.of());
     private static final Pattern FLAGS = Pattern.compile("\\(\\?[ims]+\\)");
-    private static final Pattern REPETITION =
-            Pattern.compile("(?:[*+?]|\\{\\d+(?:,\\d*)?})\\??");
+    private static final Pattern REPETITION = Pattern.compile("(?:[*+?]|\\{\\d+(?:,\\d*)?})\\??");
 
     /** Bounds the cost of a search where text nearly matches everywhere. */
     private static final int MAX_LITERAL = 32;

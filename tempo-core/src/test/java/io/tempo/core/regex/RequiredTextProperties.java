@@ -14,9 +14,9 @@ import java.util.Random;
 class RequiredTextProperties {
 
     private static final String[] SYNTAX =
-            ("a a b b A k s é 😀 . .* .* * + ? ?? | | ( ( ) ) (?: (?i) (?i: (?P<n> (?-i) [ab] [^a] []a]"
-                            + " [[:alpha:]] [)|] [\\]a] [[:a] {0} {2} {0,1} { } ] ^ $ \\. \\| \\b \\w \\x61"
-                            + " \\141 \\pL \\Q \\E")
+            ("a a b b A k s é 😀 . .* .* * + ? ?? | | ( ( ) ) (?: (?i) (?i: (?P<n> (?-i) [ab] [^a]"
+                 + " []a] [[:alpha:]] [)|] [\\]a] [[:a] {0} {2} {0,1} { } ] ^ $ \\. \\| \\b \\w"
+                 + " \\x61 \\141 \\pL \\Q \\E")
                     .split(" ");
 
     private static final String[] TEXT =

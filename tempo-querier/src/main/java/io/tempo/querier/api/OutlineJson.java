@@ -3,6 +3,7 @@ package io.tempo.querier.api;
 import com.linecorp.armeria.common.HttpData;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.SpanParents;
 import io.tempo.querier.job.TraceOutline;
 import io.tempo.querier.job.TraceOutline.Column;
 
@@ -32,7 +33,7 @@ final class OutlineJson {
     }
 
     private void write(List<String> missing) {
-        SpanParents tree = SpanParents.of(outline);
+        SpanParents tree = outline.parents();
         long[] start = outline.column(Column.START);
         long first = outline.count() == 0 ? 0 : start[0];
         json.append("{\"startTimeUnixNano\":\"").append(Long.toUnsignedString(first));

@@ -5,6 +5,7 @@ import com.google.protobuf.WireFormat;
 import com.linecorp.armeria.common.HttpData;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.SpanParents;
 import io.tempo.core.outline.Outline;
 import io.tempo.querier.job.TraceOutline;
 import io.tempo.querier.job.TraceOutline.Column;
@@ -86,7 +87,7 @@ final class OutlineProtobuf {
                 Outline.COMBINATION_FIELD_NUMBER,
                 spans,
                 (out, span) -> out.writeUInt32NoTag(combination[span]));
-        SpanParents tree = SpanParents.of(outline);
+        SpanParents tree = outline.parents();
         list(
                 Outline.PARENT_FIELD_NUMBER,
                 spans,

@@ -4,13 +4,13 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.SpanParents;
 import io.tempo.querier.frontend.TraceColumns;
 import io.tempo.querier.job.SpanFilter;
 
 import java.util.BitSet;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * Keeps the spans of a trace that match, and their relatives.
@@ -67,17 +67,10 @@ record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
     }
 
     private static int[] parents(SpanColumns columns) {
-        Map<Long, Integer> byId = new HashMap<>();
-        for (int s = 0; s < columns.spanCount; s++) {
-            byId.putIfAbsent(columns.spanId[s], s);
-        }
-        int[] parents = new int[columns.spanCount];
-        for (int s = 0; s < columns.spanCount; s++) {
-            Integer parent =
-                    columns.spanParentIdLength[s] == 0 ? null : byId.get(columns.spanParentId[s]);
-            parents[s] = parent == null || parent == s ? -1 : parent;
-        }
-        return parents;
+        int count = columns.spanCount;
+        long[] kinds = IntStream.range(0, count).mapToLong(s -> columns.spanKind[s]).toArray();
+        SpanParents tree = SpanParents.of(count, columns.spanId, columns.spanParentId, kinds);
+        return IntStream.range(0, count).map(tree::presentParent).toArray();
     }
 
     private void addAncestors(BitSet keep, int[] parents, BitSet matches) {

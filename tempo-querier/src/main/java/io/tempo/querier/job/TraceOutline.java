@@ -7,6 +7,7 @@ import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.IntSort;
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.SpanParents;
 import io.tempo.core.jobs.OutlineAnswer;
 import io.tempo.core.jobs.OutlineColumn;
 import io.tempo.core.jobs.SpanPlace;
@@ -84,6 +85,12 @@ public final class TraceOutline {
     /** How many spans there are. */
     public int count() {
         return count;
+    }
+
+    /** The tree of the spans. */
+    public SpanParents parents() {
+        return SpanParents.of(
+                count(), column(Column.ID), column(Column.PARENT), column(Column.KIND));
     }
 
     /** A column; its array may be longer than {@link #count}. */

@@ -8,16 +8,15 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
+import io.tempo.core.columns.SpanParents;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** The spans of a trace under their parents, in order of time. Spans without a parent are roots. */
 final class TraceTree {
@@ -104,46 +103,29 @@ final class TraceTree {
 
     static TraceTree of(List<ResourceSpans> trace) {
         TraceTree tree = new TraceTree();
-        Map<ByteString, Node> byId = new HashMap<>();
         for (ResourceSpans resource : trace) {
             for (ScopeSpans scope : resource.getScopeSpansList()) {
                 for (Span span : scope.getSpansList()) {
-                    Node node = new Node(span, resource.getResource());
-                    tree.nodes.add(node);
-                    byId.putIfAbsent(span.getSpanId(), node);
+                    tree.nodes.add(new Node(span, resource.getResource()));
                 }
             }
         }
         tree.nodes.sort(BY_START);
-        for (Node node : tree.nodes) {
-            Node parent = byId.get(node.span.getParentSpanId());
-            if (!node.span.getParentSpanId().isEmpty() && parent != null && parent != node) {
-                node.parent = parent;
-            }
-        }
-        tree.cutCycles();
-        for (Node node : tree.nodes) {
+        SpanParents parents =
+                SpanParents.of(
+                        tree.nodes,
+                        node -> node.span.getSpanId(),
+                        node -> node.span.getParentSpanId(),
+                        ByteString.EMPTY,
+                        node -> node.span.getKindValue());
+        for (int i = 0; i < tree.nodes.size(); i++) {
+            Node node = tree.nodes.get(i);
+            int parent = parents.presentParent(i);
+            node.parent = parent == SpanParents.NONE ? null : tree.nodes.get(parent);
             (node.parent == null ? tree.roots : node.parent.children).add(node);
         }
         tree.setPaths();
         return tree;
-    }
-
-    /** Spans that are their own ancestors: the first of them becomes a root. */
-    private void cutCycles() {
-        Set<Node> safe = new HashSet<>();
-        for (Node node : nodes) {
-            Set<Node> way = new HashSet<>();
-            Node up = node;
-            while (up != null && !safe.contains(up)) {
-                if (!way.add(up)) {
-                    up.parent = null;
-                    break;
-                }
-                up = up.parent;
-            }
-            safe.addAll(way);
-        }
     }
 
     private void setPaths() {

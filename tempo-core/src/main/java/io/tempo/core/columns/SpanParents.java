@@ -1,20 +1,24 @@
-package io.tempo.querier.api;
+package io.tempo.core.columns;
 
 import io.tempo.core.model.SeededHash;
-import io.tempo.querier.job.TraceOutline;
-import io.tempo.querier.job.TraceOutline.Column;
 
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
+import java.util.function.ToLongFunction;
 
 /**
  * The tree of a trace. A client and a server that share one id, as Zipkin's do, are parent and
  * child; children of that id belong to the server, unless they are servers themselves. There are no
- * cycles.
+ * cycles. Immutable.
  */
-final class SpanParents {
+public final class SpanParents {
 
     /** A span without a parent. */
-    static final int NONE = -1;
+    public static final int NONE = -1;
 
     private static final int SERVER = 2;
     private static final int CLIENT = 3;
@@ -31,40 +35,71 @@ final class SpanParents {
     /** Indexes in {@code ids} by hash, 1 added. */
     private final int[] table;
 
-    private SpanParents(TraceOutline outline) {
-        spans = outline.count();
-        kinds = outline.column(Column.KIND);
+    private SpanParents(int spans, long[] spanIds, long[] kinds) {
+        this.spans = spans;
+        this.kinds = kinds;
         parents = new int[spans];
-        ids = Arrays.copyOf(outline.column(Column.ID), spans);
+        ids = Arrays.copyOf(spanIds, spans);
         idCount = spans;
         // Every span may have an absent parent.
         table = new int[8 * Integer.highestOneBit(spans + 1)];
     }
 
-    static SpanParents of(TraceOutline outline) {
-        SpanParents tree = new SpanParents(outline);
-        for (int span = 0; span < tree.spans; span++) {
+    /**
+     * The tree of the first {@code spans} entries of some columns.
+     *
+     * @param parentIds 0 for none
+     * @param kinds as OTLP numbers them
+     */
+    public static SpanParents of(int spans, long[] ids, long[] parentIds, long[] kinds) {
+        SpanParents tree = new SpanParents(spans, ids, kinds);
+        for (int span = 0; span < spans; span++) {
             tree.enter(span);
         }
-        for (int span = 0; span < tree.spans; span++) {
-            tree.parents[span] = tree.find(span, outline.column(Column.PARENT)[span]);
+        for (int span = 0; span < spans; span++) {
+            tree.parents[span] = tree.find(span, parentIds[span]);
         }
         tree.cutCycles();
         return tree;
     }
 
+    /**
+     * The tree of spans whose ids are objects. {@link #id} then has no meaning.
+     *
+     * @param noId the parent id of a root
+     */
+    public static <S, I> SpanParents of(
+            List<S> spans,
+            Function<S, I> id,
+            Function<S, I> parentId,
+            I noId,
+            ToIntFunction<S> kind) {
+        Map<I, Long> numbers = new HashMap<>(Map.of(noId, 0L));
+        ToLongFunction<I> number = key -> numbers.computeIfAbsent(key, _ -> (long) numbers.size());
+        return of(
+                spans.size(),
+                spans.stream().map(id).mapToLong(number).toArray(),
+                spans.stream().map(parentId).mapToLong(number).toArray(),
+                spans.stream().mapToLong(kind::applyAsInt).toArray());
+    }
+
     /** How many ids there are: those of the spans, then those of parents that are not there. */
-    int idCount() {
+    public int idCount() {
         return idCount;
     }
 
-    long id(int index) {
+    public long id(int index) {
         return ids[index];
     }
 
     /** Where the parent's id is; {@link #NONE} for a root. */
-    int parent(int span) {
+    public int parent(int span) {
         return parents[span];
+    }
+
+    /** The parent span; {@link #NONE} for a root, and if the parent is not in the trace. */
+    public int presentParent(int span) {
+        return parents[span] < spans ? parents[span] : NONE;
     }
 
     private void enter(int index) {
@@ -128,7 +163,7 @@ final class SpanParents {
         return idCount++;
     }
 
-    /** The span at which the walk up closes a cycle becomes a root. */
+    /** The span at which a walk up enters a cycle becomes a root. */
     private void cutCycles() {
         int[] walk = new int[spans];
         for (int span = 0; span < spans; span++) {
@@ -140,7 +175,7 @@ final class SpanParents {
                     break;
                 }
                 if (walk[parent] == span + 1) {
-                    parents[up] = NONE;
+                    parents[parent] = NONE;
                     break;
                 }
                 up = parent;

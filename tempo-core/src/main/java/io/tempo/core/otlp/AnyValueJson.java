@@ -1,4 +1,4 @@
-package io.tempo.core.block;
+package io.tempo.core.otlp;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonToken;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Base64;
 
 /**
@@ -32,10 +33,10 @@ public final class AnyValueJson {
 
     private AnyValueJson() {}
 
-    /** The JSON of an encoded value, in UTF-8. What is damaged counts as not set. */
+    /** The JSON of a well-formed, encoded value, in UTF-8. */
     public static byte[] toJson(byte[] encoded) {
         StringBuilder out = new StringBuilder(encoded.length + 32);
-        value(new ProtoReader(encoded, 0, encoded.length), out, 0);
+        value(encoded, new WireCursor(encoded, 0, encoded.length), out, 0);
         return out.toString().getBytes(StandardCharsets.UTF_8);
     }
 
@@ -44,7 +45,7 @@ public final class AnyValueJson {
      *
      * @throws IllegalArgumentException if it is not the JSON of a value
      */
-    static byte[] fromJson(byte[] json) {
+    public static byte[] fromJson(byte[] json) {
         try (JsonParser parser = JSON.createParser(json)) {
             parser.nextToken();
             byte[] encoded = value(parser, 0);
@@ -61,41 +62,32 @@ public final class AnyValueJson {
 
     // ---- to JSON ----
 
-    private static void value(ProtoReader in, StringBuilder out, int depth) {
+    private static void value(byte[] bytes, WireCursor in, StringBuilder out, int depth) {
         int member = 0;
-        ProtoReader content = null;
+        int from = 0;
+        int end = 0;
         long number = 0;
         while (in.next()) {
-            switch (in.field()) {
-                case STRING, BYTES, ARRAY, KEY_VALUES -> {
-                    if (in.isBytes()) {
-                        member = in.field();
-                        content = in.content();
-                    }
-                }
-                case BOOL, INT, DOUBLE -> {
-                    if (!in.isBytes()) {
-                        member = in.field();
-                        number = in.number();
-                    }
-                }
-                default -> {
-                    // a field of a later version
-                }
+            if ((in.tag() & 7) == wireType(in.field())) {
+                member = in.field();
+                from = in.start();
+                end = in.end();
+                number = member == DOUBLE ? in.fixed64() : in.number();
             }
         }
+        WireCursor content = new WireCursor(bytes, from, end);
         out.append('{');
         switch (member) {
-            case STRING -> string(content.text(), out.append("\"stringValue\":"));
+            case STRING -> string(text(bytes, from, end), out.append("\"stringValue\":"));
             case BOOL -> out.append("\"boolValue\":").append(number != 0);
             case INT -> out.append("\"intValue\":\"").append(number).append('"');
             case DOUBLE -> number(Double.longBitsToDouble(number), out);
             case BYTES ->
                     out.append("\"bytesValue\":\"")
-                            .append(Base64.getEncoder().encodeToString(content.bytes()))
+                            .append(Base64.getEncoder().encodeToString(Arrays.copyOfRange(bytes, from, end)))
                             .append('"');
-            case ARRAY -> list("arrayValue", content, out, depth, false);
-            case KEY_VALUES -> list("kvlistValue", content, out, depth, true);
+            case ARRAY -> list("arrayValue", bytes, content, out, depth, false);
+            case KEY_VALUES -> list("kvlistValue", bytes, content, out, depth, true);
             default -> {
                 // never set
             }
@@ -103,32 +95,51 @@ public final class AnyValueJson {
         out.append('}');
     }
 
+    /** Of a member of AnyValue; -1 for a field of a later version. */
+    private static int wireType(int field) {
+        return switch (field) {
+            case STRING, BYTES, ARRAY, KEY_VALUES -> MessageType.BYTES;
+            case BOOL, INT -> MessageType.VARINT;
+            case DOUBLE -> MessageType.FIXED64;
+            default -> -1;
+        };
+    }
+
+    private static boolean isBytes(WireCursor in, int field) {
+        return in.tag() == (field << 3 | MessageType.BYTES);
+    }
+
+    private static String text(byte[] bytes, int from, int end) {
+        return new String(bytes, from, end - from, StandardCharsets.UTF_8);
+    }
+
     private static void list(
-            String name, ProtoReader in, StringBuilder out, int depth, boolean keyed) {
+            String name, byte[] bytes, WireCursor in, StringBuilder out, int depth, boolean keyed) {
         out.append('"').append(name).append("\":{");
         boolean first = true;
         while (depth < MAX_DEPTH && in.next()) {
-            if (in.field() == 1 && in.isBytes()) {
+            if (isBytes(in, 1)) {
                 out.append(first ? "\"values\":[" : ",");
                 first = false;
+                WireCursor element = new WireCursor(bytes, in.start(), in.end());
                 if (keyed) {
-                    keyValue(in.content(), out, depth + 1);
+                    keyValue(bytes, element, out, depth + 1);
                 } else {
-                    value(in.content(), out, depth + 1);
+                    value(bytes, element, out, depth + 1);
                 }
             }
         }
         out.append(first ? "}" : "]}");
     }
 
-    private static void keyValue(ProtoReader in, StringBuilder out, int depth) {
+    private static void keyValue(byte[] bytes, WireCursor in, StringBuilder out, int depth) {
         String key = "";
-        ProtoReader content = null;
+        WireCursor content = null;
         while (in.next()) {
-            if (in.field() == 1 && in.isBytes()) {
-                key = in.content().text();
-            } else if (in.field() == 2 && in.isBytes()) {
-                content = in.content();
+            if (isBytes(in, 1)) {
+                key = text(bytes, in.start(), in.end());
+            } else if (isBytes(in, 2)) {
+                content = new WireCursor(bytes, in.start(), in.end());
             }
         }
         char separator = '{';
@@ -137,7 +148,7 @@ public final class AnyValueJson {
             separator = ',';
         }
         if (content != null) {
-            value(content, out.append(separator).append("\"value\":"), depth);
+            value(bytes, content, out.append(separator).append("\"value\":"), depth);
             separator = ',';
         }
         out.append(separator == '{' ? "{}" : "}");
@@ -197,7 +208,7 @@ public final class AnyValueJson {
             if (in.nextToken() == JsonToken.VALUE_NULL) {
                 continue;
             }
-            ProtoBytes out = new ProtoBytes();
+            ProtoWriter out = new ProtoWriter(0);
             switch (name) {
                 case "stringValue", "string_value" -> out.bytes(STRING, utf8(in));
                 case "boolValue", "bool_value" -> out.varint(BOOL, in.getBooleanValue() ? 1 : 0);
@@ -211,14 +222,14 @@ public final class AnyValueJson {
                         throw new IllegalArgumentException(
                                 "an attribute value has no member " + name);
             }
-            encoded = out.toBytes();
+            encoded = out.toByteArray();
         }
         return encoded;
     }
 
     private static byte[] list(JsonParser in, int depth, boolean keyed) throws IOException {
         expect(in, JsonToken.START_OBJECT);
-        ProtoBytes out = new ProtoBytes();
+        ProtoWriter out = new ProtoWriter(0);
         while (in.nextToken() == JsonToken.FIELD_NAME) {
             if (!in.currentName().equals("values")) {
                 throw new IllegalArgumentException(
@@ -232,7 +243,7 @@ public final class AnyValueJson {
                 out.bytes(1, keyed ? keyValue(in, depth) : value(in, depth));
             }
         }
-        return out.toBytes();
+        return out.toByteArray();
     }
 
     private static byte[] keyValue(JsonParser in, int depth) throws IOException {
@@ -250,14 +261,14 @@ public final class AnyValueJson {
                 default -> throw new IllegalArgumentException("an attribute has no member " + name);
             }
         }
-        ProtoBytes out = new ProtoBytes();
+        ProtoWriter out = new ProtoWriter(0);
         if (key.length > 0) {
             out.bytes(1, key);
         }
         if (content != null) {
             out.bytes(2, content);
         }
-        return out.toBytes();
+        return out.toByteArray();
     }
 
     private static byte[] utf8(JsonParser in) throws IOException {

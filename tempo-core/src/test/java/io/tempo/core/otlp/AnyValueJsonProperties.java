@@ -1,4 +1,4 @@
-package io.tempo.core.block;
+package io.tempo.core.otlp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -79,15 +79,36 @@ class AnyValueJsonProperties {
                                 + "{\"doubleValue\":2},{\"boolValue\":false}]}}");
     }
 
-    @Property(tries = 500)
-    void damagedBytesAreNoTrouble(@ForAll long seed) {
+    @Property(tries = 3000)
+    void anyValueThatIsAcceptedHasJson(@ForAll long seed) {
         Random random = new Random(seed);
         byte[] encoded = new RandomTraces(random).value(4).toByteArray();
         for (int i = 0; i < 3 && encoded.length > 0; i++) {
             encoded[random.nextInt(encoded.length)] = (byte) random.nextInt();
         }
-        byte[] json = AnyValueJson.toJson(encoded);
-        assertThatCode(() -> AnyValueJson.fromJson(json)).doesNotThrowAnyException();
+        if (isAccepted(encoded)) {
+            byte[] json = AnyValueJson.toJson(encoded);
+            assertThatCode(() -> AnyValueJson.fromJson(json)).doesNotThrowAnyException();
+            assertThatCode(() -> AttributeValue.text(encoded, 0, encoded.length))
+                    .doesNotThrowAnyException();
+        }
+    }
+
+    /** Whether a request with this value as a resource's attribute passes the scanner. */
+    private static boolean isAccepted(byte[] value) {
+        byte[] message = value;
+        // KeyValue.value, Resource.attributes, ResourceSpans.resource, the request's resource_spans
+        for (int field : new int[] {2, 1, 1, 1}) {
+            ProtoWriter outer = new ProtoWriter(0);
+            outer.bytes(field, message);
+            message = outer.toByteArray();
+        }
+        try {
+            OtlpScanner.scan(message);
+            return true;
+        } catch (OtlpException e) {
+            return false;
+        }
     }
 
     @Property(tries = 500)
