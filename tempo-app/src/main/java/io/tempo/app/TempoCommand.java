@@ -6,6 +6,7 @@ import io.tempo.app.loadgen.LoadGenCommand;
 import io.tempo.app.process.TempoProcess;
 import io.tempo.app.query.QueryCommand;
 import io.tempo.app.redact.RedactCommand;
+import io.tempo.app.token.TokenCommand;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.schema.ConfigException;
@@ -34,6 +35,7 @@ final class TempoCommand implements Callable<Integer> {
                     BlocksCommand.class,
                     RedactCommand.class,
                     ExportCommand.class,
+                    TokenCommand.class,
                     LoadGenCommand.class);
 
     // Without annotations, for which the JVM would generate classes at each start of a server.

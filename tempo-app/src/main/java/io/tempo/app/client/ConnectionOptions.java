@@ -3,6 +3,7 @@ package io.tempo.app.client;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.TimeExpression;
 
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -35,6 +36,8 @@ public final class ConnectionOptions {
             description = "whose data; sent as X-Scope-OrgID (default: none)")
     private String tenant;
 
+    @Mixin private TokenOption token = new TokenOption();
+
     @Option(
             names = "--header",
             paramLabel = "NAME=VALUE",
@@ -63,7 +66,9 @@ public final class ConnectionOptions {
                                         wrong(
                                                 "--timeout takes a duration such as 30s: got "
                                                         + Cells.clean(timeout)));
-        Map<String, String> sent = new LinkedHashMap<>(headers);
+        Map<String, String> sent = new LinkedHashMap<>();
+        token.authorization().ifPresent(value -> sent.put("Authorization", value));
+        sent.putAll(headers);
         if (tenant != null) {
             sent.put(TENANT_HEADER, tenant);
         }

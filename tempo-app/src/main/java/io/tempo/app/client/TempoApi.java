@@ -159,7 +159,10 @@ public final class TempoApi implements AutoCloseable {
         return base
                 + " answered "
                 + response.statusCode()
-                + (message.isEmpty() ? "" : ": " + message);
+                + (message.isEmpty() ? "" : ": " + message)
+                + (response.headers().firstValue("www-authenticate").isPresent()
+                        ? " (see --token and TEMPO_TOKEN)"
+                        : "");
     }
 
     private static String why(Throwable failure) {

@@ -1,5 +1,6 @@
 package io.tempo.app.process;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.backend.remote.SchedulerClient;
 import io.tempo.blockbuilder.BlockBuilder;
 import io.tempo.core.config.Config;
@@ -21,6 +22,7 @@ import io.tempo.metricsgen.remotewrite.RemoteWrite;
 import io.tempo.querier.remote.FrontendAddresses;
 
 import java.io.IOException;
+import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -97,6 +99,7 @@ final class ConfigurationCheck {
     }
 
     private void listeners() {
+        attempt(() -> new Security(config, Clock.systemUTC(), new SimpleMeterRegistry()).close());
         attempt(() -> Listeners.tls("http", config.server(), config.server().httpTlsConfig()));
         attempt(() -> Listeners.tls("grpc", config.server(), config.server().grpcTlsConfig()));
     }

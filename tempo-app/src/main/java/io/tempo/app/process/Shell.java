@@ -63,10 +63,19 @@ final class Shell implements AutoCloseable {
         this.loaded = loaded;
         Config config = loaded.config();
         memory = MemoryShares.of(config.target(), Runtime.getRuntime().maxMemory());
-        gate = Gate.open(config.multitenancyEnabled());
-        listeners = new Listeners(config.server(), gate);
+        Security security = new Security(config, clock, metrics);
+        gate = security.gate();
+        try {
+            listeners = new Listeners(config.server(), gate);
+            overrides = Overrides.start(config.overrides(), loaded.expandEnvironment());
+        } catch (IOException | RuntimeException e) {
+            security.close();
+            throw e;
+        }
         bindMetrics();
-        overrides = Overrides.start(config.overrides(), loaded.expandEnvironment());
+        if (gate.requiresTokens()) {
+            serving("auth", security);
+        }
         serving("overrides", overrides);
         tenants =
                 new TenantSettings(
@@ -122,7 +131,7 @@ final class Shell implements AutoCloseable {
 
     /** The credentials for calls to other components and peers. */
     InternalToken internalToken() {
-        return InternalToken.NONE;
+        return gate.internalToken();
     }
 
     /** Adds a part that others need until they have stopped; it runs. */
@@ -189,12 +198,17 @@ final class Shell implements AutoCloseable {
                 new AdminRoutes(readiness, metrics, new StatusPages(loaded, overrides), pages);
         admin.register(http(), config().httpApiPrefix());
         grpc(builder -> GrpcHealth.register(builder, readiness));
+        if (!config().redactionEnabled()) {
+            Security.refuseRedactions(listeners.http(), config().httpApiPrefix());
+            Security.refuseRedactions(listeners.grpc(), config().httpApiPrefix());
+        }
         parts.serving(server, listeners);
         listeners.open();
     }
 
     /** From now on the process is ready unless a part is not. */
     void started() {
+        Security.warnIfExposed(gate);
         server.set(Readiness.State.RUNNING);
     }
 

@@ -1,5 +1,7 @@
 package io.tempo.app.process;
 
+import com.linecorp.armeria.server.Server;
+
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.config.schema.ConfigProblem;
@@ -95,6 +97,11 @@ public final class TempoProcess implements AutoCloseable {
     /** Completed with the reason, in one line, if a part fails for good: the process has to end. */
     public CompletableFuture<String> failure() {
         return shell.failure();
+    }
+
+    /** All HTTP and gRPC servers of the process, receivers included. */
+    public List<Server> servers() {
+        return shell.gate().servers();
     }
 
     /** The port of the HTTP API and of the pages for operators. */

@@ -35,13 +35,9 @@ public final class Settings {
         return config.ui();
     }
 
-    /**
-     * The settings for a tenant.
-     *
-     * @param tenants as requests name them; for others than a tenant's name, the limits of all
-     */
-    String json(String tenants) {
-        QueryLimits own = limits.apply(tenant(tenants));
+    /** The settings for a tenant. */
+    String json(TenantId tenant) {
+        QueryLimits own = limits.apply(tenant);
         QueryFrontendConfig common = config.queryFrontend();
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         for (var link : ui().links()) {
@@ -53,17 +49,6 @@ public final class Settings {
                         "metricsSeconds",
                         first(own.maxMetricsDuration(), common.metrics().maxDuration()));
         return json.toString();
-    }
-
-    private TenantId tenant(String tenants) {
-        if (!config.multitenancyEnabled()) {
-            return TenantId.SINGLE_TENANT;
-        }
-        try {
-            return new TenantId(tenants.split("\\|", 2)[0]);
-        } catch (IllegalArgumentException e) {
-            return TenantId.SINGLE_TENANT;
-        }
     }
 
     private static long first(Duration own, Duration common) {

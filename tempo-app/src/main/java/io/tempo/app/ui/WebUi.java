@@ -11,8 +11,12 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
+import io.tempo.core.server.Admission;
+import io.tempo.core.server.RequestException;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -81,7 +85,11 @@ public final class WebUi {
         // From the page to the pages for operators, which have no prefix.
         String root = "../".repeat((int) home.chars().filter(c -> c == '/').count() - 1);
         route(server, home, (ctx, req) -> page(root));
-        route(server, home + "settings", (ctx, req) -> settings(req.headers()));
+        server.route()
+                .path(home + "settings")
+                .methods(HttpMethod.GET, HttpMethod.HEAD)
+                .build(Access.READ.apply((ctx, req) -> settings(ctx)));
+        Session.register(server, home + "session");
         route(server, home + "{file}", (ctx, req) -> file(ctx.pathParam("file"), req.headers()));
         route(server, apiPrefix + "/ui", (ctx, req) -> redirect("ui/"));
         route(server, "/", (ctx, req) -> redirect(home.substring(1)));
@@ -99,10 +107,17 @@ public final class WebUi {
                 ResponseHeaders.of(HttpStatus.FOUND, HttpHeaderNames.LOCATION, relative));
     }
 
-    private HttpResponse settings(RequestHeaders request) {
+    private HttpResponse settings(ServiceRequestContext ctx) {
+        TenantId tenant;
+        try {
+            tenant = Admission.of(ctx).tenants().getFirst();
+        } catch (RequestException noTenant) {
+            // The page asks for its settings before a tenant is chosen.
+            tenant = TenantId.SINGLE_TENANT;
+        }
         return HttpResponse.of(
                 headers(MediaType.JSON_UTF_8, "no-cache").build(),
-                HttpData.ofUtf8(settings.json(request.get("x-scope-orgid", ""))));
+                HttpData.ofUtf8(settings.json(tenant)));
     }
 
     private HttpResponse page(String root) {

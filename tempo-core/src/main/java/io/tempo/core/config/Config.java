@@ -3,6 +3,7 @@ package io.tempo.core.config;
 import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * The whole configuration of a process, checked.
@@ -14,6 +15,8 @@ import java.time.Duration;
  * @param shutdownDelay between reporting not ready and stopping
  * @param streamOverHttpEnabled whether gRPC is served on the HTTP port, too
  * @param httpApiPrefix "" or a path with a leading slash, put before the routes of the API
+ * @param redactionEnabled whether new redactions are accepted
+ * @param auth empty if requests need no credentials
  */
 public record Config(
         Target target,
@@ -21,6 +24,8 @@ public record Config(
         Duration shutdownDelay,
         boolean streamOverHttpEnabled,
         String httpApiPrefix,
+        boolean redactionEnabled,
+        Optional<AuthConfig> auth,
         ServerConfig server,
         InternalServerConfig internalServer,
         DistributorConfig distributor,
@@ -45,6 +50,8 @@ public record Config(
                 s.duration("shutdown_delay"),
                 s.bool("stream_over_http_enabled"),
                 s.text("http_api_prefix"),
+                s.bool("redaction_enabled"),
+                s.optional("auth").map(AuthConfig::of),
                 ServerConfig.of(s.section("server")),
                 InternalServerConfig.of(s.section("internal_server")),
                 DistributorConfig.of(s.section("distributor")),

@@ -11,6 +11,7 @@ import java.util.List;
  * @param httpListenAddress "" for all interfaces
  * @param httpListenConnLimit 0 for no limit
  * @param grpcListenAddress "" for all interfaces
+ * @param allowedHosts names of the server besides the local ones
  * @param tlsCipherSuites Go's names; empty for the defaults
  * @param tlsMinVersion {@code VersionTLS12} or the like; "" for the default
  * @param grpcServerMaxRecvMsgSize bytes
@@ -22,6 +23,7 @@ public record ServerConfig(
         int httpListenConnLimit,
         String grpcListenAddress,
         int grpcListenPort,
+        List<String> allowedHosts,
         List<String> tlsCipherSuites,
         String tlsMinVersion,
         ListenerTlsConfig httpTlsConfig,
@@ -50,6 +52,7 @@ public record ServerConfig(
                 s.integer("http_listen_conn_limit"),
                 s.text("grpc_listen_address"),
                 s.integer("grpc_listen_port"),
+                s.texts("allowed_hosts"),
                 s.texts("tls_cipher_suites"),
                 s.text("tls_min_version"),
                 ListenerTlsConfig.of(s.section("http_tls_config")),

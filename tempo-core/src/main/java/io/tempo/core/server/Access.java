@@ -42,7 +42,10 @@ public enum Access implements Function<HttpService, HttpService> {
     /** Redacts traces or changes limits of a tenant. */
     ADMIN,
 
-    /** Shows or controls the whole process: requires the admin role for all tenants. */
+    /**
+     * Shows or controls the whole process: requires the admin role for all tenants. A link on any
+     * page can cause a GET, so a route that changes something must not accept that method.
+     */
     OPERATOR,
 
     /** Calls between components and between peers, made through {@link GrpcChannels}. */

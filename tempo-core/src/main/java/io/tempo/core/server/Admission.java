@@ -5,10 +5,13 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
 import io.netty.util.AttributeKey;
+import io.tempo.core.auth.Identity;
+import io.tempo.core.auth.Role;
 import io.tempo.core.model.TenantId;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * The caller and the tenants of a request that the {@link Gate} has admitted. This is the only
@@ -21,13 +24,24 @@ public final class Admission {
     private static final String HEADER = "x-scope-orgid";
 
     private final Access access;
+    private final Optional<Identity> identity;
     private final boolean multitenancy;
+
+    /** The values of the header, without empty ones. */
     private final List<String> named;
 
-    Admission(Access access, boolean multitenancy, RequestHeaders headers) {
+    Admission(
+            Access access,
+            Optional<Identity> identity,
+            boolean multitenancy,
+            RequestHeaders headers) {
         this.access = access;
+        this.identity = identity;
         this.multitenancy = multitenancy;
-        this.named = multitenancy ? headers.getAll(HEADER) : List.of();
+        this.named =
+                multitenancy
+                        ? headers.getAll(HEADER).stream().filter(value -> !value.isEmpty()).toList()
+                        : List.of();
     }
 
     /** The admission of a request to a route that has declared its {@link Access}. */
@@ -39,13 +53,59 @@ public final class Admission {
         ctx.setAttr(KEY, this);
     }
 
+    /**
+     * Checks the token's role, and every tenant that the request names. A missing or malformed
+     * tenant is left to the service, which gets no tenant and reports it in its own format.
+     */
+    void authorize() throws RequestException {
+        if (identity.isEmpty()) {
+            return;
+        }
+        Role role =
+                switch (access) {
+                    case WRITE -> Role.WRITE;
+                    case READ, MCP, METRICS -> Role.READ;
+                    case ADMIN, OPERATOR -> Role.ADMIN;
+                    case OPEN, INTERNAL -> throw new IllegalStateException(access + " has no role");
+                };
+        if (!identity.get().roles().contains(role)) {
+            throw Gate.denied("token " + caller() + " does not have the role " + role);
+        }
+        if (access == Access.OPERATOR || access == Access.METRICS) {
+            if (!identity.get().hasAllTenants()) {
+                throw Gate.denied(
+                        "this page is about the whole process, and token %s is not valid for all tenants ('*')"
+                                .formatted(caller()));
+            }
+        } else if (!multitenancy && !identity.get().has(TenantId.SINGLE_TENANT)) {
+            throw Gate.denied(
+                    "token %s is not valid for tenant %s, which has all data unless multitenancy_enabled is set"
+                            .formatted(caller(), TenantId.SINGLE_TENANT));
+        }
+        for (String names : named) {
+            try {
+                parse(names);
+            } catch (RequestException e) {
+                if (e.code() == Status.Code.PERMISSION_DENIED) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** The holder of the request's token; empty if the route needs none. */
+    public Optional<Identity> identity() {
+        return identity;
+    }
+
     /** The caller's name for audit logs: that of its token, or {@code anonymous}. */
     public String caller() {
-        return "anonymous";
+        return identity.map(Identity::name).orElse("anonymous");
     }
 
     /**
-     * The tenants of the request, sorted, each once.
+     * The tenants of the request, sorted, each once: those that it names, or else the only one of
+     * its token.
      *
      * @throws RequestException INVALID_ARGUMENT for a malformed id. If no tenant is named,
      *     UNAUTHENTICATED; for spans UNAVAILABLE, so that a collector keeps them and retries
@@ -55,8 +115,12 @@ public final class Admission {
             return List.of(TenantId.SINGLE_TENANT);
         }
         if (named.isEmpty()
-                || named.getFirst().isEmpty()
-                || !named.stream().allMatch(named.getFirst()::equals)) {
+                && identity.isPresent()
+                && identity.get().tenants().size() == 1
+                && !identity.get().hasAllTenants()) {
+            return List.copyOf(identity.get().tenants());
+        }
+        if (named.isEmpty() || !named.stream().allMatch(named.getFirst()::equals)) {
             throw new RequestException(
                     access == Access.WRITE ? Status.Code.UNAVAILABLE : Status.Code.UNAUTHENTICATED,
                     TenantId.MISSING);
@@ -85,12 +149,19 @@ public final class Admission {
                 : only(parse(name));
     }
 
-    private static List<TenantId> parse(String names) throws RequestException {
+    private List<TenantId> parse(String names) throws RequestException {
+        List<TenantId> tenants;
         try {
-            return TenantId.parseAll(names);
+            tenants = TenantId.parseAll(names);
         } catch (IllegalArgumentException e) {
             throw new RequestException(Status.Code.INVALID_ARGUMENT, e.getMessage());
         }
+        for (TenantId tenant : tenants) {
+            if (identity.isPresent() && !identity.get().has(tenant)) {
+                throw Gate.denied("token " + caller() + " is not valid for tenant " + tenant);
+            }
+        }
+        return tenants;
     }
 
     private static TenantId only(List<TenantId> tenants) throws RequestException {

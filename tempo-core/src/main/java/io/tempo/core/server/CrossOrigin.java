@@ -7,9 +7,11 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.cors.CorsService;
 import com.linecorp.armeria.server.cors.CorsServiceBuilder;
 
+import io.netty.util.AttributeKey;
 import io.tempo.core.config.CorsConfig;
 
 import java.util.Arrays;
@@ -18,6 +20,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Lets web pages of other origins use a service (CORS, in the Fetch standard), as far as the
@@ -26,6 +29,9 @@ import java.util.stream.Collectors;
 public final class CrossOrigin {
 
     private static final String ANY = "*";
+
+    private static final AttributeKey<Boolean> TRUSTED =
+            AttributeKey.valueOf(CrossOrigin.class, "trusted");
 
     /** Headers that pages may always send, as in the OpenTelemetry collector. */
     private static final List<String> COMMON_HEADERS =
@@ -88,7 +94,9 @@ public final class CrossOrigin {
         if (config.allowedHeaders().contains(ANY)) {
             cors.allowAllRequestHeaders(true);
         } else {
-            cors.allowRequestHeaders(COMMON_HEADERS).allowRequestHeaders(config.allowedHeaders());
+            cors.allowRequestHeaders(
+                    Stream.concat(COMMON_HEADERS.stream(), config.allowedHeaders().stream())
+                            .toList());
         }
         if (!config.exposedHeaders().isEmpty()) {
             cors.exposeHeaders(config.exposedHeaders());
@@ -96,7 +104,21 @@ public final class CrossOrigin {
         if (config.maxAge() > 0) {
             cors.maxAge(config.maxAge());
         }
-        return cors::build;
+        if (!credentials) {
+            return cors::build;
+        }
+        DecoratingHttpServiceFunction trust =
+                (next, ctx, request) -> {
+                    String origin = request.headers().get(HttpHeaderNames.ORIGIN);
+                    ctx.setAttr(TRUSTED, origin != null && origins.matcher(origin).matches());
+                    return next.serve(ctx, request);
+                };
+        return service -> cors.build(service.decorate(trust));
+    }
+
+    /** Whether the request's origin is configured as one that may send credentials. */
+    static boolean isTrusted(ServiceRequestContext ctx) {
+        return Boolean.TRUE.equals(ctx.attr(TRUSTED));
     }
 
     /** Matches any of the origins, in which each asterisk stands for any text. */

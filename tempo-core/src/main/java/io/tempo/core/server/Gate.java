@@ -1,36 +1,96 @@
 package io.tempo.core.server;
 
+import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.util.Exceptions;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.grpc.Status;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.util.AttributeKey;
+import io.tempo.core.auth.AuthenticationException;
+import io.tempo.core.auth.Authenticator;
+import io.tempo.core.auth.Identity;
+import io.tempo.core.auth.InternalToken;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
 
 /**
  * Decides for every HTTP request and gRPC call whether it may use its route, and for which tenants.
- * It decorates a whole server; each route names its {@link Access}. Thread-safe.
+ * It decorates a whole server; each route names its {@link Access}. Only headers are examined, in
+ * this order: the origin, the token, its role, its tenants. Thread-safe.
  */
 public final class Gate implements DecoratingHttpServiceFunction {
 
+    private static final Logger log = LoggerFactory.getLogger(Gate.class);
     private static final AttributeKey<Gate> KEY = AttributeKey.valueOf(Gate.class, "gate");
 
-    private final boolean multitenancy;
-
-    private Gate(boolean multitenancy) {
-        this.multitenancy = multitenancy;
-    }
-
     /**
-     * A gate that asks for no credentials.
+     * The rules of a gate.
      *
      * @param multitenancy whether requests name their tenant; otherwise it is {@code single-tenant}
+     * @param allowedHosts names of the server besides the local ones
+     * @param tokens checks the tokens of clients; empty if they need none
+     * @param internalToken required of other components, if there is one
+     * @param protectMetrics whether routes with {@link Access#METRICS} need a token
      */
+    public record Rules(
+            boolean multitenancy,
+            List<String> allowedHosts,
+            Optional<Authenticator> tokens,
+            InternalToken internalToken,
+            boolean protectMetrics) {}
+
+    private final Rules rules;
+    private final RequestOrigins origins;
+    private final MeterRegistry metrics;
+    private final List<Server> servers = new CopyOnWriteArrayList<>();
+
+    /** A gate that counts its refusals in the registry. */
+    public Gate(Rules rules, MeterRegistry metrics) {
+        this.rules = rules;
+        this.origins = new RequestOrigins(rules.allowedHosts());
+        this.metrics = metrics;
+    }
+
+    /** A gate that asks for no credentials. */
     public static Gate open(boolean multitenancy) {
-        return new Gate(multitenancy);
+        return new Gate(
+                new Rules(multitenancy, List.of(), Optional.empty(), InternalToken.NONE, false),
+                new SimpleMeterRegistry());
+    }
+
+    /** Whether clients need a token. */
+    public boolean requiresTokens() {
+        return rules.tokens().isPresent();
+    }
+
+    /** The credentials for calls to other components and peers. */
+    public InternalToken internalToken() {
+        return rules.internalToken();
+    }
+
+    /** The servers with this gate that have started: all listeners of a process. */
+    public List<Server> servers() {
+        return List.copyOf(servers);
+    }
+
+    void started(Server server) {
+        servers.add(server);
     }
 
     static Gate of(ServiceRequestContext ctx) {
@@ -44,11 +104,160 @@ public final class Gate implements DecoratingHttpServiceFunction {
         return next.serve(ctx, request);
     }
 
+    /**
+     * For a plain-text listener on localhost: refuses host names that are not local. Browsers speak
+     * HTTP/2 only over TLS, so gRPC clients may use any name.
+     */
+    DecoratingHttpServiceFunction localNamesOnly(String listenHost) {
+        return (next, ctx, request) -> {
+            String host = Objects.requireNonNullElse(request.authority(), "localhost");
+            if (ctx.sessionProtocol().isMultiplex() || origins.isLocalName(host, listenHost)) {
+                return next.serve(ctx, request);
+            }
+            return refuse(
+                    request,
+                    "host",
+                    denied(
+                            "this server listens on localhost and answers only to local host names;"
+                                    + " behind a proxy, add its name to server.allowed_hosts"));
+        };
+    }
+
     /** Passes a request on to its service, or refuses it without reading its body. */
     HttpResponse admit(
             Access access, HttpService service, ServiceRequestContext ctx, HttpRequest request)
             throws Exception {
-        new Admission(access, multitenancy, request.headers()).attachTo(ctx);
-        return service.serve(ctx, request);
+        RequestHeaders headers = request.headers();
+        try {
+            checkOrigin(access, ctx, headers);
+        } catch (RequestException e) {
+            return refuse(request, "origin", e);
+        }
+        if (access == Access.INTERNAL && !isInternal(headers)) {
+            return refuse(
+                    request,
+                    "token",
+                    unauthenticated("this method requires the server's auth.internal_token"));
+        }
+        if (!needsToken(access)) {
+            return enter(access, Optional.empty(), service, ctx, request);
+        }
+        CompletableFuture<Identity> identity = authenticate(headers);
+        if (identity.state() == Future.State.SUCCESS) {
+            return enter(access, Optional.of(identity.resultNow()), service, ctx, request);
+        }
+        return HttpResponse.of(
+                identity.handleAsync(
+                        (found, failure) ->
+                                failure == null
+                                        ? enter(access, Optional.of(found), service, ctx, request)
+                                        : refuse(request, "token", refusal(failure)),
+                        ctx.eventLoop()));
+    }
+
+    private void checkOrigin(Access access, ServiceRequestContext ctx, RequestHeaders headers)
+            throws RequestException {
+        boolean reads = headers.method() == HttpMethod.GET || headers.method() == HttpMethod.HEAD;
+        switch (access) {
+            // Browsers keep the answers from pages of other origins, unless CORS allows them.
+            case OPEN, METRICS, READ -> {}
+            case WRITE, MCP, INTERNAL -> {
+                if (origins.isCrossOrigin(headers) && !CrossOrigin.isTrusted(ctx)) {
+                    throw denied(
+                            "request from a web page of another origin, which cors.allowed_origins"
+                                    + " does not name");
+                }
+            }
+            case ADMIN, OPERATOR -> {
+                if (access == Access.OPERATOR && reads) {
+                    return;
+                }
+                if (origins.isCrossOrigin(headers)) {
+                    throw denied("this route does not accept requests from pages of other origins");
+                }
+                if (RequestOrigins.isFromGrafana(headers)) {
+                    throw denied("this route does not accept requests through Grafana");
+                }
+            }
+        }
+    }
+
+    private boolean isInternal(RequestHeaders headers) {
+        InternalToken token = rules.internalToken();
+        return token.secret().isEmpty()
+                ? !requiresTokens()
+                : Credentials.authorization(headers).filter(token::accepts).isPresent();
+    }
+
+    private boolean needsToken(Access access) {
+        return requiresTokens()
+                && switch (access) {
+                    case OPEN, INTERNAL -> false;
+                    case METRICS -> rules.protectMetrics();
+                    case WRITE, READ, MCP, ADMIN, OPERATOR -> true;
+                };
+    }
+
+    private CompletableFuture<Identity> authenticate(RequestHeaders headers) {
+        Authenticator tokens = rules.tokens().orElseThrow();
+        Optional<String> secret = Credentials.authorization(headers);
+        // SameSite is not enough: another port or subdomain counts as the same site.
+        if (secret.isEmpty() && !origins.isCrossOrigin(headers)) {
+            secret = Credentials.cookie(headers);
+        }
+        if (secret.isEmpty()) {
+            return CompletableFuture.failedFuture(
+                    unauthenticated(
+                            "a token is required: send it as Authorization: Bearer, or as the"
+                                    + " password of basic authentication"));
+        }
+        CompletableFuture<Identity> identity = tokens.authenticate(secret.get());
+        return Credentials.idToken(headers)
+                .map(id -> identity.exceptionallyCompose(failure -> tokens.authenticate(id)))
+                .orElse(identity);
+    }
+
+    private HttpResponse enter(
+            Access access,
+            Optional<Identity> identity,
+            HttpService service,
+            ServiceRequestContext ctx,
+            HttpRequest request) {
+        Admission admission =
+                new Admission(access, identity, rules.multitenancy(), request.headers());
+        try {
+            admission.authorize();
+        } catch (RequestException e) {
+            return refuse(request, "permission", e);
+        }
+        admission.attachTo(ctx);
+        try {
+            return service.serve(ctx, request);
+        } catch (Exception e) {
+            return HttpResponse.ofFailure(e);
+        }
+    }
+
+    private HttpResponse refuse(HttpRequest request, String reason, RequestException refusal) {
+        metrics.counter("tempo_auth_refused_requests", "reason", reason).increment();
+        return Refusals.answer(request.headers(), refusal);
+    }
+
+    private static RequestException refusal(Throwable failure) {
+        if (Exceptions.peel(failure) instanceof AuthenticationException e) {
+            // Senders drop their spans after a 401, and retry after a 503.
+            return e.isTemporary()
+                    ? new RequestException(Status.Code.UNAVAILABLE, e.getMessage())
+                    : unauthenticated(e.getMessage());
+        }
+        return RequestException.of(failure, log);
+    }
+
+    private static RequestException unauthenticated(String message) {
+        return new RequestException(Status.Code.UNAUTHENTICATED, message);
+    }
+
+    static RequestException denied(String message) {
+        return new RequestException(Status.Code.PERMISSION_DENIED, message);
     }
 }

@@ -4,6 +4,7 @@ import com.linecorp.armeria.common.Flags;
 import com.linecorp.armeria.common.util.TransportType;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.ServerListener;
 import com.linecorp.armeria.server.ServiceConfig;
 
 import io.netty.channel.EventLoopGroup;
@@ -61,10 +62,15 @@ public final class Servers {
                         .gracefulShutdownTimeout(QUIET, atLeast(stopTime, QUIET))
                         .connectionDrainDuration(DRAIN)
                         .disableServerHeader()
+                        .serverListener(ServerListener.builder().whenStarted(gate::started).build())
                         .decorator(gate);
         tls.listen(server, address);
         if (!tls.enabled()) {
             server.childChannelPipelineCustomizer(HttpUpgrades::refuse);
+        }
+        // With TLS, browsers check the name against the certificate.
+        if (!tls.enabled() && address.getAddress().isLoopbackAddress()) {
+            server.decorator(gate.localNamesOnly(address.getHostString()));
         }
         return server;
     }

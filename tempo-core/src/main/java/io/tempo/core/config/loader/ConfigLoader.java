@@ -119,7 +119,7 @@ public final class ConfigLoader {
      *
      * @throws ConfigException if it cannot be read
      */
-    static String readFile(String file) {
+    public static String readFile(String file) {
         Position position = new Position(file, 0, 0);
         try {
             Path path = Path.of(file);

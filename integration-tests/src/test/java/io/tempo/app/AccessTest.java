@@ -1,0 +1,361 @@
+package io.tempo.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.linecorp.armeria.client.WebClient;
+import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.RequestHeadersBuilder;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServiceConfig;
+
+import io.tempo.app.process.TempoProcess;
+import io.tempo.core.config.Target;
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.server.Access;
+import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.S3TestServer;
+import io.tempo.core.testing.SharedBroker;
+import io.tempo.core.testing.TestIssuer;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Calls every route and gRPC method of every target with every kind of token. */
+@Timeout(300)
+final class AccessTest {
+
+    private static final String INTERNAL = "the-secret-of-the-components";
+    private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
+    private static final String SPAN =
+            """
+            {"resourceSpans": [{"scopeSpans": [{"spans": [{
+              "traceId": "%1$s", "spanId": "b7ad6b7169203331", "name": "pay",
+              "startTimeUnixNano": "%2$d000000000", "endTimeUnixNano": "%2$d500000000"}]}]}]}
+            """
+                    .formatted(TRACE, Instant.now().getEpochSecond());
+
+    /**
+     * What each route must require, by the first pattern that matches its method and path. This is
+     * independent of what the route declares, and a new route has to be added here.
+     */
+    private static final List<Map.Entry<String, Access>> POLICY =
+            List.of(
+                    Map.entry(
+                            "\\w+ /(ready|status/version|grpc.health.v1.Health/Check)",
+                            Access.OPEN),
+                    Map.entry("\\w+ /(ui|ui/|ui/x|)|DELETE /ui/session", Access.OPEN),
+                    Map.entry("GET /metrics", Access.METRICS),
+                    Map.entry("\\w+ /(v1/traces|opentelemetry\\..*)", Access.WRITE),
+                    Map.entry("\\w+ /api/redactions.*", Access.ADMIN),
+                    Map.entry("\\w+ /api/mcp", Access.MCP),
+                    Map.entry(
+                            "\\w+ /(api/|ui/|tempopb.StreamingQuerier/|generator/metrics).*",
+                            Access.READ),
+                    Map.entry("\\w+ /[\\w.]+\\.\\w+/\\w+", Access.INTERNAL),
+                    Map.entry("\\w+ /(status.*|[\\w-]+/ring|partition-ring)", Access.OPERATOR));
+
+    /**
+     * A kind of caller, who asks for the tenant {@code shop}.
+     *
+     * @param secret "" for none
+     * @param known whether it is a valid token of a client
+     */
+    private record Caller(String name, String secret, boolean known, Set<Access> allowed) {
+
+        String expected(Access access) {
+            if (access == Access.OPEN || access == Access.METRICS || allowed.contains(access)) {
+                return "admitted";
+            }
+            return known && access != Access.INTERNAL ? "forbidden" : "unauthenticated";
+        }
+    }
+
+    @TempDir private Path folder;
+    @AutoClose private final TestIssuer issuer = new TestIssuer();
+    private final Map<String, Caller> callers = new LinkedHashMap<>();
+    private final StringBuilder tokens = new StringBuilder("tokens:\n");
+    private final Map<Target, TempoProcess> processes = new EnumMap<>(Target.class);
+    private String auth;
+
+    @BeforeEach
+    void createTokens() throws IOException {
+        create("writer", "shop", "write", Access.WRITE);
+        create("reader", "shop", "read", Access.READ, Access.MCP);
+        create("admin", "shop", "admin", Access.ADMIN);
+        create("grafana", "*", "read", Access.READ, Access.MCP);
+        create("operator", "*", "admin", Access.ADMIN, Access.OPERATOR);
+        create("stranger", "bank", "write,read,admin");
+        create("expired", "*", "write,read,admin");
+        tokens.insert(tokens.length() - 2, ", expires: 2020-01-01");
+        add(new Caller("expired", secret("expired"), false, Set.of()));
+        add(new Caller("nobody", "", false, Set.of()));
+        add(new Caller("guesser", "tempo_guess", false, Set.of()));
+        add(new Caller("component", INTERNAL, false, Set.of(Access.INTERNAL)));
+        add(
+                new Caller(
+                        "person",
+                        issuer.sign(issuer.claims()),
+                        true,
+                        Set.of(Access.READ, Access.MCP)));
+        auth =
+                "auth:\n  tokens_file: %s\n  internal_token: %s\n  oidc: {issuer: '%s', audience: tempo}"
+                        .formatted(
+                                Files.writeString(folder.resolve("tokens.yaml"), tokens),
+                                INTERNAL,
+                                issuer.url());
+    }
+
+    private void create(String name, String tenant, String roles, Access... allowed) {
+        Outcome created =
+                Outcome.of("token", "create", "--name", name, "--tenant", tenant, "--role", roles);
+        List<String> lines = created.out().lines().toList();
+        assertThat(lines).as(created.err()).hasSize(2);
+        tokens.append(lines.get(1)).append('\n');
+        add(new Caller(name, lines.get(0), true, Set.of(allowed)));
+    }
+
+    private void add(Caller caller) {
+        callers.put(caller.name(), caller);
+    }
+
+    private String secret(String name) {
+        return callers.get(name).secret();
+    }
+
+    @AfterEach
+    void stop() {
+        processes.values().parallelStream().forEach(TempoProcess::close);
+    }
+
+    private TempoProcess startAll(String yaml) throws Exception {
+        String base =
+                """
+                server: {http_listen_address: localhost, http_listen_port: 0,
+                  grpc_listen_address: localhost, grpc_listen_port: 0}
+                distributor:
+                  receivers:
+                    otlp: {protocols: {http: {endpoint: "localhost:0"}, grpc: {endpoint: "localhost:0"}}}
+                query_frontend: {mcp_server: {enabled: true}}
+                live_store: {wal: {path: "%1$s/live"}}
+                storage: {trace: {backend: local, local: {path: "%1$s/blocks"}}}
+                multitenancy_enabled: true
+                """
+                        .formatted(folder);
+        TempoProcess process = TempoProcess.start(ConfigLoader.loadYaml("test.yaml", base + yaml));
+        processes.put(Target.ALL, process);
+        return process;
+    }
+
+    @Test
+    void aSingleProcessIsClosed() throws Exception {
+        TempoProcess tempo = startAll(auth);
+        assertThat(walk(tempo)).containsAll(EnumSet.complementOf(EnumSet.of(Access.INTERNAL)));
+        sendAndFind(tempo, tempo);
+
+        String url = "--url=http://localhost:" + tempo.httpPort();
+        assertThat(Outcome.of("query", "trace", TRACE, url, "--token", secret("reader")).out())
+                .contains("pay");
+        assertThat(Outcome.of("query", "trace", TRACE, url).err()).contains("401", "TEMPO_TOKEN");
+        assertThat(Outcome.of("query", "trace", TRACE, url, "--token", "top\nsecret").err())
+                .contains("line breaks")
+                .doesNotContain("top");
+        assertThat(Outcome.of("redact", TRACE, "--yes", url, "--token", secret("reader")).err())
+                .contains("403", "token reader does not have the role admin");
+        assertThat(Outcome.of("redact", TRACE, "--yes", url, "--token", secret("admin")).code())
+                .isZero();
+        assertThat(call(tempo.httpPort(), HttpMethod.GET, "/status", "operator", "").contentUtf8())
+                .contains("internal_token")
+                .doesNotContain(INTERNAL);
+    }
+
+    @Test
+    @ResourceLock(SharedBroker.LOCK)
+    void everyComponentIsClosedAndTheyStillWorkTogether() throws Exception {
+        S3TestServer s3 = S3TestServer.shared();
+        DistributedConfig config =
+                new DistributedConfig(folder, SharedBroker.get().address(), s3, s3.newBucket());
+        config.environment().put("KAFKA_TOPIC", "access");
+        for (Target target : EnumSet.complementOf(EnumSet.of(Target.ALL))) {
+            if (target == Target.QUERIER) {
+                config.frontend("localhost:" + processes.get(Target.QUERY_FRONTEND).grpcPort());
+            } else if (target == Target.BACKEND_WORKER) {
+                config.scheduler("localhost:" + processes.get(Target.BACKEND_SCHEDULER).grpcPort());
+            }
+            String yaml = auth + "\nmultitenancy_enabled: true";
+            processes.put(target, TempoProcess.start(config.load(target.text(), yaml)));
+        }
+        Set<Access> seen = EnumSet.noneOf(Access.class);
+        for (TempoProcess process : processes.values()) {
+            awaitAnswer(process, "/ready", "nobody");
+        }
+        for (TempoProcess process : processes.values()) {
+            seen.addAll(walk(process));
+        }
+        assertThat(seen).contains(Access.INTERNAL, Access.WRITE, Access.READ, Access.ADMIN);
+        sendAndFind(processes.get(Target.DISTRIBUTOR), processes.get(Target.QUERY_FRONTEND));
+    }
+
+    @Test
+    void keysProtectMetricsAndTurnRedactionOff() throws Exception {
+        int port =
+                startAll(auth + "\n  protect_metrics: true\nredaction_enabled: false").httpPort();
+        assertThat(call(port, HttpMethod.GET, "/metrics", "nobody", "").status().code())
+                .isEqualTo(401);
+        assertThat(call(port, HttpMethod.GET, "/metrics", "reader", "").status().code())
+                .isEqualTo(403);
+        assertThat(call(port, HttpMethod.GET, "/metrics", "grafana", "").contentUtf8())
+                .contains("tempo_auth_refused_requests_total{reason=\"token\"} 1")
+                .contains("tempo_auth_tokens_last_reload_successful 1");
+        AggregatedHttpResponse refused =
+                call(port, HttpMethod.POST, "/api/redactions", "admin", "{\"query\": \"{}\"}");
+        assertThat(refused.status().code()).isEqualTo(403);
+        assertThat(refused.contentUtf8()).contains("redaction_enabled");
+        assertThat(call(port, HttpMethod.GET, "/api/redactions", "admin", "").contentUtf8())
+                .isEqualTo("{\"redactions\":[]}");
+    }
+
+    @Test
+    void anIncompleteConfigurationDoesNotStartOpen() {
+        assertThatThrownBy(() -> startAll("auth: {tokens_file: ''}"))
+                .hasMessageContaining("auth: expected tokens_file or oidc");
+        assertThatThrownBy(() -> startAll("auth: {tokens_file: " + folder.resolve("none") + "}"))
+                .hasMessageContainingAll("auth.tokens_file", "no such file");
+        assertThatThrownBy(() -> startAll("auth: {oidc: {issuer: login, audience: a}}"))
+                .hasMessageContaining("auth.oidc.issuer: expected an address");
+        assertThatThrownBy(
+                        () ->
+                                startAll(
+                                        auth.replace(INTERNAL, "''")
+                                                + "\ntarget: backend-scheduler"))
+                .hasMessageContaining("auth.internal_token: is required");
+    }
+
+    /** No request names its tenant: each token has only one. */
+    private void sendAndFind(TempoProcess receiver, TempoProcess frontend) {
+        AggregatedHttpResponse sent =
+                call(receiver.otlpHttpPort(), HttpMethod.POST, "/v1/traces", "writer", SPAN);
+        assertThat(sent.status().code()).as(sent.contentUtf8()).isEqualTo(200);
+        String path = "/api/traces/" + TRACE;
+        awaitAnswer(frontend, path, "person");
+        assertThat(call(frontend.httpPort(), HttpMethod.GET, path, "stranger", "").status().code())
+                .isEqualTo(404);
+    }
+
+    private void awaitAnswer(TempoProcess process, String path, String caller) {
+        Eventually.passes(
+                path + " answers 200",
+                () -> {
+                    var answer = call(process.httpPort(), HttpMethod.GET, path, caller, "");
+                    assertThat(answer.status().code()).as(answer.contentUtf8()).isEqualTo(200);
+                });
+    }
+
+    private AggregatedHttpResponse call(
+            int port, HttpMethod method, String path, String caller, String json) {
+        RequestHeadersBuilder request = request(method, path, callers.get(caller));
+        return client(port)
+                .blocking()
+                .execute(request.add("content-type", "application/json").build(), json);
+    }
+
+    private static WebClient client(int port) {
+        return WebClient.builder("h2c://127.0.0.1:" + port).responseTimeoutMillis(60_000).build();
+    }
+
+    private static RequestHeadersBuilder request(HttpMethod method, String path, Caller caller) {
+        RequestHeadersBuilder request = RequestHeaders.builder(method, path);
+        return caller.secret().isEmpty()
+                ? request
+                : request.add("authorization", "Bearer " + caller.secret());
+    }
+
+    /** Checks all routes of a process; returns the requirements that they have. */
+    private Set<Access> walk(TempoProcess process) {
+        Set<Access> seen = EnumSet.noneOf(Access.class);
+        List<String> wrong = new ArrayList<>();
+        for (Server server : process.servers()) {
+            WebClient client = client(server.activeLocalPort());
+            for (ServiceConfig route : server.serviceConfigs()) {
+                String path = examplePath(route.route().patternString());
+                boolean grpc = path.matches("/[\\w.]+\\.\\w+/\\w+");
+                Set<HttpMethod> methods = route.route().methods();
+                boolean any = methods.containsAll(HttpMethod.knownMethods());
+                for (HttpMethod method : grpc || any ? Set.of(HttpMethod.POST) : methods) {
+                    Access access = required(method + " " + path);
+                    assertThat(Access.of(route)).as("%s %s", method, path).contains(access);
+                    seen.add(access);
+                    for (String type : grpc ? List.of("grpc", "grpc-web") : List.of("json")) {
+                        for (Caller caller : callers.values()) {
+                            // The malformed parameter makes admitted queries end at once.
+                            String outcome =
+                                    outcome(
+                                            client,
+                                            request(method, path + (grpc ? "" : "?start=x"), caller)
+                                                    .add("content-type", "application/" + type)
+                                                    .add("x-scope-orgid", "shop")
+                                                    .build());
+                            if (!outcome.equals(caller.expected(access))) {
+                                wrong.add(
+                                        "%s %s (%s): %s is %s"
+                                                .formatted(
+                                                        method,
+                                                        path,
+                                                        type,
+                                                        caller.name(),
+                                                        outcome));
+                            }
+                        }
+                    }
+                }
+            }
+        }
+        assertThat(wrong).isEmpty();
+        return seen;
+    }
+
+    private static Access required(String route) {
+        return POLICY.stream()
+                .filter(rule -> route.matches(rule.getKey()))
+                .map(Map.Entry::getValue)
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(route + " is not in the policy"));
+    }
+
+    private static String examplePath(String pattern) {
+        return pattern.replaceAll("\\(\\?<\\w+>[^)]*\\)|:\\w+", "x").replaceAll("[\\^$*]", "");
+    }
+
+    /** Reads only the headers, since an admitted call may be a stream. */
+    private static String outcome(WebClient client, RequestHeaders request) {
+        HttpResponse response = client.execute(request);
+        ResponseHeaders headers = response.split().headers().join();
+        response.abort();
+        String grpcStatus = headers.get("grpc-status", "");
+        if (headers.status().code() == 401 || grpcStatus.equals("16")) {
+            return "unauthenticated";
+        }
+        return headers.status().code() == 403 || grpcStatus.equals("7") ? "forbidden" : "admitted";
+    }
+}

@@ -1,0 +1,135 @@
+package io.tempo.app.process;
+
+import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
+import com.linecorp.armeria.server.ServerBuilder;
+
+import io.grpc.Status;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.auth.Authenticator;
+import io.tempo.core.auth.InternalToken;
+import io.tempo.core.config.AuthConfig;
+import io.tempo.core.config.Config;
+import io.tempo.core.config.Target;
+import io.tempo.core.config.schema.ConfigException;
+import io.tempo.core.server.Gate;
+import io.tempo.core.server.Refusals;
+import io.tempo.core.server.RequestException;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Clock;
+import java.util.List;
+import java.util.Optional;
+
+/** The gate of a process, as block {@code auth} describes it. */
+final class Security implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(Security.class);
+
+    private final Optional<Authenticator> tokens;
+    private final Gate gate;
+
+    /**
+     * Reads the configured files.
+     *
+     * @throws IOException or IllegalArgumentException naming the key that cannot be used
+     */
+    Security(Config config, Clock clock, MeterRegistry metrics) throws IOException {
+        Optional<AuthConfig> auth = config.auth();
+        InternalToken internal =
+                auth.isEmpty() ? InternalToken.NONE : internalToken(config, auth.get());
+        try {
+            tokens =
+                    auth.filter(AuthConfig::requiresTokens)
+                            .map(a -> Authenticator.start(a, config.multitenancyEnabled(), clock));
+        } catch (ConfigException e) {
+            throw new IOException("auth.tokens_file: " + e.getMessage(), e);
+        }
+        tokens.ifPresent(
+                authenticator ->
+                        Gauge.builder(
+                                        "tempo_auth_tokens_last_reload_successful",
+                                        () -> authenticator.lastReloadSuccessful() ? 1 : 0)
+                                .description("Whether auth.tokens_file was valid when last read")
+                                .register(metrics));
+        gate =
+                new Gate(
+                        new Gate.Rules(
+                                config.multitenancyEnabled(),
+                                config.server().allowedHosts(),
+                                tokens,
+                                internal,
+                                auth.map(AuthConfig::protectMetrics).orElse(false)),
+                        metrics);
+    }
+
+    private static InternalToken internalToken(Config config, AuthConfig auth) throws IOException {
+        InternalToken token = InternalToken.of(auth);
+        boolean missing = token.secret().isEmpty();
+        // An unset environment variable must not leave the server open.
+        if (!auth.requiresTokens() && (missing || auth.protectMetrics())) {
+            throw new IllegalArgumentException("auth: expected tokens_file or oidc");
+        }
+        if (missing && hasInternalCalls(config)) {
+            throw new IllegalArgumentException(
+                    "auth.internal_token: is required, or internal_token_file: components and peers"
+                            + " authenticate to each other with this shared secret");
+        }
+        return token;
+    }
+
+    private static boolean hasInternalCalls(Config config) {
+        Target target = config.target();
+        return switch (target) {
+            case QUERY_FRONTEND, QUERIER, LIVE_STORE, BACKEND_SCHEDULER, BACKEND_WORKER -> true;
+            case ALL, DISTRIBUTOR, BLOCK_BUILDER, METRICS_GENERATOR -> false;
+        };
+    }
+
+    Gate gate() {
+        return gate;
+    }
+
+    /** Warns if a listener that needs no token can be reached from other machines. */
+    static void warnIfExposed(Gate gate) {
+        List<Integer> ports =
+                gate.servers().stream()
+                        .flatMap(server -> server.activePorts().keySet().stream())
+                        .filter(address -> !address.getAddress().isLoopbackAddress())
+                        .map(InetSocketAddress::getPort)
+                        .distinct()
+                        .toList();
+        if (!gate.requiresTokens() && !ports.isEmpty()) {
+            log.warn(
+                    "ports {} are open beyond localhost without authentication: anyone who can"
+                            + " connect has access to the traces of every tenant. Set"
+                            + " auth.tokens_file, unless the network, a proxy or client"
+                            + " certificates protect these ports (see docs/security.md)",
+                    ports);
+        }
+    }
+
+    /**
+     * Makes a server refuse new redactions, over HTTP and gRPC. Existing ones can still be read.
+     */
+    static void refuseRedactions(ServerBuilder server, String apiPrefix) {
+        DecoratingHttpServiceFunction refuse =
+                (next, ctx, request) ->
+                        Refusals.answer(
+                                request.headers(),
+                                new RequestException(
+                                        Status.Code.PERMISSION_DENIED,
+                                        "redaction is turned off (redaction_enabled: false)"));
+        server.routeDecorator().post(apiPrefix + "/api/redactions").build(refuse);
+        server.decorator("/tempopb.BackendScheduler/SubmitRedaction", refuse);
+    }
+
+    @Override
+    public void close() {
+        tokens.ifPresent(Authenticator::close);
+    }
+}

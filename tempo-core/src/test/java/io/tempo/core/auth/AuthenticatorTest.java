@@ -1,0 +1,193 @@
+package io.tempo.core.auth;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
+import com.nimbusds.jwt.PlainJWT;
+import com.nimbusds.jwt.SignedJWT;
+
+import io.tempo.core.config.AuthConfig;
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.MutableClock;
+import io.tempo.core.testing.TestIssuer;
+
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+class AuthenticatorTest {
+
+    private static final Identity ADA =
+            new Identity("ada", Set.of(new TenantId("shop")), Set.of(Role.READ));
+
+    private final MutableClock clock = new MutableClock(Instant.now());
+    @AutoClose private final TestIssuer issuer = new TestIssuer();
+    @AutoClose private Authenticator authenticator;
+    @TempDir private Path folder;
+
+    private static AuthConfig config(String auth) {
+        return ConfigLoader.loadYaml("test.yaml", "auth: " + auth).config().auth().orElseThrow();
+    }
+
+    private void startWithIssuer(boolean multitenancy, String more) {
+        String auth = "{oidc: {issuer: '%s', audience: tempo, %s}}".formatted(issuer.url(), more);
+        authenticator = Authenticator.start(config(auth), multitenancy, clock);
+    }
+
+    private Path write(String secret, Instant expires) throws IOException {
+        String entry = new TokenList.Token(ADA, TokenSecrets.sha256(secret), expires).toYaml();
+        return Files.writeString(folder.resolve("tokens.yaml"), "tokens: [" + entry + "]");
+    }
+
+    private void startWithFile(Path file) {
+        authenticator = Authenticator.start(config("{tokens_file: '" + file + "'}"), true, clock);
+    }
+
+    private Identity accepted(String secret) {
+        return authenticator.authenticate(secret).join();
+    }
+
+    private AuthenticationException refused(String secret) {
+        Throwable failure = catchThrowable(() -> accepted(secret));
+        assertThat(failure).hasCauseInstanceOf(AuthenticationException.class);
+        return (AuthenticationException) failure.getCause();
+    }
+
+    @Test
+    void aListedTokenIsValidUntilItExpiresAndItsHashIsNoToken() throws IOException {
+        startWithFile(write("first", clock.instant().plusSeconds(60)));
+        assertThat(accepted("first")).isEqualTo(ADA);
+        assertThat(refused(TokenSecrets.sha256("first"))).hasMessage("invalid token");
+        clock.advance(Duration.ofSeconds(60));
+        assertThat(refused("first")).hasMessageStartingWith("token ada expired at");
+    }
+
+    @Test
+    void aBrokenOrMissingFileKeepsTheTokensAndAGoodOneReplacesThem() throws IOException {
+        Path file = write("first", Instant.MAX);
+        startWithFile(file);
+        Files.writeString(file, "tokens: [{");
+        authenticator.reload();
+        assertThat(authenticator.lastReloadSuccessful()).isFalse();
+        Files.delete(file);
+        authenticator.reload();
+        assertThat(accepted("first")).isEqualTo(ADA);
+
+        write("second", Instant.MAX);
+        Eventually.until("the file is reloaded", authenticator::lastReloadSuccessful);
+        assertThat(accepted("second")).isEqualTo(ADA);
+        assertThat(refused("first")).hasMessage("invalid token");
+    }
+
+    @Test
+    void theIssuersTokensAreAcceptedAcrossARotationOfItsKey() throws Exception {
+        startWithIssuer(true, "");
+        String token = issuer.sign(issuer.claims());
+        assertThat(accepted(token)).isEqualTo(ADA);
+        assertThat(authenticator.authenticate(token)).as("cached").isDone();
+
+        issuer.rotateTo(new RSAKeyGenerator(2048).keyID("next").generate());
+        String next = issuer.sign(issuer.claims());
+        Eventually.passes("the new key is known", () -> assertThat(accepted(next)).isEqualTo(ADA));
+        assertThat(refused(issuer.sign(issuer.claims().audience("other"))))
+                .hasMessageContaining("aud");
+    }
+
+    @Test
+    void tokensThatTheIssuerDidNotMeanForThisServerAreRefused() throws Exception {
+        startWithIssuer(true, "");
+        SignedJWT hmac = new SignedJWT(new JWSHeader(JWSAlgorithm.HS256), issuer.claims().build());
+        hmac.sign(new MACSigner(new byte[32]));
+        Date past = Date.from(Instant.now().minusSeconds(600));
+        Date future = Date.from(Instant.now().plusSeconds(600));
+        for (String token :
+                List.of(
+                        "a.b.c",
+                        "..",
+                        issuer.sign(issuer.claims().issuer("http://127.0.0.1/other")),
+                        issuer.sign(issuer.claims().audience("other")),
+                        issuer.sign(issuer.claims().expirationTime(past)),
+                        issuer.sign(issuer.claims().expirationTime(null)),
+                        issuer.sign(issuer.claims().notBeforeTime(future)),
+                        new PlainJWT(issuer.claims().build()).serialize(),
+                        hmac.serialize())) {
+            assertThat(refused(token).isTemporary()).as(token).isFalse();
+        }
+        // More than the rate limit lets download the keys again.
+        for (int i = 0; i < 20; i++) {
+            AuthenticationException refusal =
+                    refused(TestIssuer.sign(issuer.claims(), TestIssuer.newKey()));
+            assertThat(refusal).hasMessageContaining("not signed by a key of the issuer");
+        }
+    }
+
+    @Test
+    void anUnreachableIssuerIsATemporaryFailureOnlyForUnknownKeys() {
+        startWithIssuer(true, "");
+        issuer.setDown(true);
+        String token = issuer.sign(issuer.claims());
+        assertThat(refused(token).isTemporary()).isTrue();
+
+        issuer.setDown(false);
+        Eventually.until(
+                "the issuer is asked again",
+                () -> authenticator.authenticate(token).handle((id, e) -> e == null).join());
+        issuer.setDown(true);
+        int downloads = issuer.downloads();
+        assertThat(accepted(issuer.sign(issuer.claims().subject("bob"))).name()).isEqualTo("bob");
+        assertThat(issuer.downloads()).isEqualTo(downloads);
+    }
+
+    @Test
+    void claimsMayBeNestedOrNamedByAUrlAndHaveOtherValues() {
+        startWithIssuer(true, "tenants_claim: 'https://a.example/t', roles_claim: realm.roles");
+        String token =
+                issuer.sign(
+                        issuer.claims()
+                                .claim("email", "ada@a.example\nforged")
+                                .claim("https://a.example/t", "shop, /staff")
+                                .claim("realm", Map.of("roles", List.of("offline", "read", 7))));
+        assertThat(accepted(token))
+                .isEqualTo(new Identity("ada@a.example?forged", ADA.tenants(), ADA.roles()));
+        assertThat(accepted(issuer.sign(issuer.claims())))
+                .isEqualTo(new Identity("ada", Set.of(), Set.of()));
+    }
+
+    @Test
+    void withoutMultitenancyATokenNeedsNoTenantsClaim() {
+        startWithIssuer(false, "jwks_url: '" + issuer.url() + "/keys'");
+        assertThat(accepted(issuer.sign(issuer.claims().claim("tenants", null))).tenants())
+                .containsExactly(TenantId.SINGLE_TENANT);
+    }
+
+    @Test
+    void theFirstInternalTokenIsSentAndAllAreAccepted() throws IOException {
+        Path file =
+                Files.writeString(
+                        folder.resolve("secret"), "0123456789abcdef\r\nfedcba9876543210\n\n");
+        InternalToken token = InternalToken.of(config("{internal_token_file: '" + file + "'}"));
+        assertThat(token.secret()).contains("0123456789abcdef");
+        assertThat(token.accepts("fedcba9876543210")).isTrue();
+        assertThat(token.accepts("")).isFalse();
+        assertThatThrownBy(() -> InternalToken.of(config("{internal_token: hunter2}")))
+                .hasMessageContaining("at least 16")
+                .hasMessageNotContaining("hunter2");
+    }
+}

@@ -1,0 +1,282 @@
+package io.tempo.core.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.linecorp.armeria.client.WebClient;
+import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpRequestWriter;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.RequestHeadersBuilder;
+import com.linecorp.armeria.common.auth.AuthToken;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServerBuilder;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.core.auth.Authenticator;
+import io.tempo.core.auth.InternalToken;
+import io.tempo.core.auth.TokenSecrets;
+import io.tempo.core.config.Config;
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.testing.TestIssuer;
+import io.tempo.core.testing.TestServers;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** One route for each {@link Access}, which answers with its caller and tenants. */
+class GateTest {
+
+    private static final String OTHER_SITE = "origin: https://other.example";
+
+    private static final HttpService ECHO =
+            (ctx, request) -> {
+                Admission admission = Admission.of(ctx);
+                try {
+                    String named = ctx.queryParam("tenant");
+                    return HttpResponse.of(
+                            "%s %s",
+                            admission.caller(),
+                            named == null ? admission.tenants() : admission.tenantOr(named));
+                } catch (RequestException e) {
+                    return Refusals.answer(request.headers(), e);
+                }
+            };
+
+    @TempDir private Path folder;
+    @AutoClose private Authenticator tokens;
+    private Server server;
+
+    /** Starts on localhost; the secret of each token is its name. */
+    private void start(String yaml) throws IOException {
+        StringBuilder list = new StringBuilder("tokens:\n");
+        for (String token : List.of("shop [shop]", "both [shop,bank]", "all ['*']")) {
+            String[] parts = token.split(" ", 2);
+            list.append(
+                    "- {name: %s, sha256: %s, tenants: %s, roles: [read, write]}\n"
+                            .formatted(parts[0], TokenSecrets.sha256(parts[0]), parts[1]));
+        }
+        Path file = Files.writeString(folder.resolve("tokens.yaml"), list);
+        Config config =
+                ConfigLoader.loadYaml("test.yaml", yaml.replace("FILE", file.toString())).config();
+        tokens =
+                config.auth()
+                        .map(
+                                a ->
+                                        Authenticator.start(
+                                                a, config.multitenancyEnabled(), Clock.systemUTC()))
+                        .orElse(null);
+        Gate gate =
+                new Gate(
+                        new Gate.Rules(
+                                config.multitenancyEnabled(),
+                                config.server().allowedHosts(),
+                                Optional.ofNullable(tokens),
+                                InternalToken.NONE,
+                                false),
+                        new SimpleMeterRegistry());
+        ServerBuilder builder =
+                Servers.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        ListenerTls.NONE,
+                        gate,
+                        Duration.ZERO);
+        for (Access access : Access.values()) {
+            builder.service("/" + access, access.apply(ECHO));
+        }
+        server = builder.decorator(CrossOrigin.forQueries(config.queryFrontend().cors())).build();
+        Servers.start(server);
+    }
+
+    private void startWithTokens() throws IOException {
+        start("{multitenancy_enabled: true, auth: {tokens_file: FILE}}");
+    }
+
+    @AfterEach
+    void stop() {
+        server.stop().join();
+    }
+
+    private WebClient client() {
+        return WebClient.of("h1c://127.0.0.1:" + server.activeLocalPort());
+    }
+
+    private AggregatedHttpResponse send(HttpMethod method, String path, String... headers) {
+        RequestHeadersBuilder request = RequestHeaders.builder(method, "/" + path);
+        for (String header : headers) {
+            String[] parts = header.split(": ", 2);
+            request.add(parts[0].equals("host") ? ":authority" : parts[0], parts[1]);
+        }
+        return client().blocking().execute(request.build());
+    }
+
+    /** Status and body. */
+    private String post(Object path, String... headers) {
+        AggregatedHttpResponse response = send(HttpMethod.POST, path.toString(), headers);
+        return response.status().code() + " " + response.contentUtf8().strip();
+    }
+
+    private static String bearer(String secret) {
+        return "authorization: Bearer " + secret;
+    }
+
+    @Test
+    void aRouteWithoutAccessDoesNotStart() {
+        server = TestServers.builder().service("/forgotten", ECHO).build();
+        assertThatThrownBy(() -> Servers.start(server))
+                .hasMessage("route /forgotten declares no access");
+    }
+
+    @Test
+    void aTokenComesAsBearerAsPasswordOrAsCookieOfTheSameOrigin() throws IOException {
+        startWithTokens();
+        String basic = "authorization: " + AuthToken.ofBasic("anyone", "shop").asHeaderValue();
+        String cookie = "cookie: a=b; tempo_token=shop";
+        for (String header :
+                List.of(bearer("shop"), "authorization: bearer  shop", basic, cookie)) {
+            assertThat(post(Access.READ, header)).isEqualTo("200 shop [shop]");
+        }
+        assertThat(post(Access.READ, cookie, "sec-fetch-site: same-site")).startsWith("401");
+        assertThat(post(Access.READ, cookie, bearer("wrong"))).isEqualTo("401 invalid token");
+        for (String header :
+                List.of(
+                        "authorization: Basic !",
+                        "authorization: Bearer",
+                        "cookie: tempo_token=%")) {
+            assertThat(post("READ?access_token=shop", header))
+                    .startsWith("401 a token is required");
+        }
+    }
+
+    @Test
+    void everyNamedTenantMustBeTheTokensOwn() throws IOException {
+        startWithTokens();
+        assertThat(post(Access.READ, bearer("both"), "x-scope-orgid: shop|bank"))
+                .isEqualTo("200 both [bank, shop]");
+        for (String other : List.of("bank", "shop|bank", "bank:a=b", "*", "Shop")) {
+            assertThat(post(Access.READ, bearer("shop"), "x-scope-orgid: " + other))
+                    .startsWith("403 token shop is not valid for tenant");
+        }
+        assertThat(post(Access.WRITE, bearer("shop"), "x-scope-orgid: shop", "x-scope-orgid: bank"))
+                .startsWith("403");
+        assertThat(post("READ?tenant=bank", bearer("shop"))).startsWith("403");
+        assertThat(post("READ?tenant=bank", bearer("all"))).isEqualTo("200 all bank");
+        assertThat(post(Access.READ, bearer("shop"), "x-scope-orgid: a/b")).startsWith("400");
+        assertThat(post(Access.READ, bearer("all"))).isEqualTo("401 no org id");
+        assertThat(post(Access.WRITE, bearer("both"))).isEqualTo("503 no org id");
+    }
+
+    @Test
+    void withoutMultitenancyATokenMustBeValidForTheSingleTenant() throws IOException {
+        start("auth: {tokens_file: FILE}");
+        assertThat(post(Access.READ, bearer("all"), "x-scope-orgid: shop"))
+                .isEqualTo("200 all [single-tenant]");
+        assertThat(post(Access.WRITE, bearer("shop"))).startsWith("403").contains("multitenancy");
+        assertThat(post(Access.INTERNAL, bearer("all"))).startsWith("401");
+    }
+
+    @Test
+    void aRefusalDoesNotWaitForTheBody() throws IOException {
+        startWithTokens();
+        HttpRequestWriter endless = HttpRequest.streaming(HttpMethod.POST, "/WRITE");
+        assertThat(client().execute(endless).aggregate().join().status().code()).isEqualTo(401);
+        endless.abort();
+    }
+
+    @Test
+    void grafanasForwardedIdentityIsAccepted() throws IOException {
+        try (TestIssuer issuer = new TestIssuer()) {
+            start(
+                    "{multitenancy_enabled: true, auth: {oidc: {issuer: '%s', audience: tempo}}}"
+                            .formatted(issuer.url()));
+            String jwt = issuer.sign(issuer.claims());
+            assertThat(post(Access.READ, bearer("opaque"), "x-id-token: " + jwt))
+                    .isEqualTo("200 ada [shop]");
+            assertThat(post(Access.WRITE, bearer(jwt))).startsWith("403");
+        }
+    }
+
+    @Test
+    void pagesOfOtherOriginsChangeNothing() throws IOException {
+        start("server: {allowed_hosts: [tempo.example]}");
+        String own = "origin: http://127.0.0.1:" + server.activeLocalPort();
+        for (Access access :
+                List.of(Access.WRITE, Access.MCP, Access.ADMIN, Access.OPERATOR, Access.INTERNAL)) {
+            for (String header :
+                    List.of(
+                            OTHER_SITE,
+                            "origin: null",
+                            "origin: http://127.0.0.1:1",
+                            "origin: http://tempo.example:1",
+                            "sec-fetch-site: cross-site",
+                            "sec-fetch-site: same-site")) {
+                assertThat(post(access, header)).as("%s with %s", access, header).startsWith("403");
+            }
+            assertThat(post(access)).startsWith("200");
+            assertThat(post(access, own)).startsWith("200");
+            // Behind a proxy that replaces Host.
+            assertThat(post(access, "origin: http://tempo.example")).startsWith("200");
+            assertThat(post(access, "origin: https://a.example", "sec-fetch-site: same-origin"))
+                    .startsWith("200");
+        }
+        assertThat(send(HttpMethod.GET, "OPERATOR", "sec-fetch-site: cross-site").status().code())
+                .as("a link to a status page")
+                .isEqualTo(200);
+    }
+
+    @Test
+    void aConfiguredOriginMayUseMcpButNeverRedact() throws IOException {
+        start("query_frontend: {cors: {allowed_origins: ['https://other.example']}}");
+        assertThat(post(Access.MCP, OTHER_SITE)).startsWith("200");
+        assertThat(post(Access.MCP, "origin: https://third.example")).startsWith("403");
+        assertThat(post(Access.ADMIN, OTHER_SITE)).startsWith("403");
+    }
+
+    @Test
+    void grafanaMayReadButNotRedact() throws IOException {
+        start("{}");
+        for (String header : List.of("user-agent: Grafana/12.3.0", "x-grafana-org-id: 1")) {
+            assertThat(post(Access.ADMIN, header)).startsWith("403").contains("Grafana");
+            assertThat(post(Access.OPERATOR, header)).startsWith("403");
+            assertThat(post(Access.MCP, header)).startsWith("200");
+        }
+    }
+
+    @Test
+    void aServerOnLocalhostAnswersOnlyToLocalNames() throws IOException {
+        start("server: {allowed_hosts: [Tempo.example]}");
+        for (String host :
+                List.of(
+                        "localhost:1",
+                        "LOCALHOST.",
+                        "a.localhost",
+                        "[::1]:1",
+                        "[::1]",
+                        "host.docker.internal",
+                        "tempo.example:443")) {
+            assertThat(post(Access.READ, "host: " + host)).as(host).startsWith("200");
+        }
+        for (String host :
+                List.of("other.example", "localhost.other.example", "127.0.0.1.example")) {
+            assertThat(post(Access.OPEN, "host: " + host))
+                    .as(host)
+                    .contains("403", "allowed_hosts");
+        }
+    }
+}
