@@ -142,10 +142,9 @@ final class StartFailureTest {
     }
 
     @Test
-    void aBackendThatIsNotSupported() throws IOException {
+    void aBackendWithoutItsBucket() throws IOException {
         assertThat(failureOf("query-frontend", "storage: {trace: {backend: gcs}}\n"))
-                .contains("storage.trace.backend")
-                .contains("gcs");
+                .contains("storage.trace.gcs.bucket_name is required");
     }
 
     @Test

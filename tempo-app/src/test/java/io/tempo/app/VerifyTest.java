@@ -107,8 +107,8 @@ final class VerifyTest {
                         + " storage.trace.s3 | secret_key",
                 "query-frontend | storage: {trace: {backend: s3, s3: {bucket: b, prefix: a//b}}} |"
                         + " storage.trace.s3.prefix | empty element",
-                "query-frontend | storage: {trace: {backend: gcs}} |"
-                        + " storage.trace.backend | gcs is not supported",
+                "query-frontend | storage: {trace: {backend: gcs, gcs: {bucket_name: b, endpoint:"
+                        + " 'gs://b'}}} | storage.trace.gcs.endpoint | expected a URL",
                 "distributor | distributor: {receivers: {otlp: {protocols: {http: {endpoint:"
                         + " localhost}}}}} | protocols.http.endpoint | expected host:port",
                 "distributor | distributor: {receivers: {otlp: {protocols: {grpc: {tls: {cert_file:"

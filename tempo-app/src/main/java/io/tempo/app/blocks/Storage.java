@@ -44,27 +44,19 @@ public record Storage(BlockStore blocks, StorageConfig.Trace config) implements 
         return Math.max(1, config.blocklistPollConcurrency());
     }
 
-    /** Where it is, for people. */
+    /** The folder or URL of the store, safe to print. */
     public String place() {
-        return Cells.clean(
-                switch (config.backend()) {
-                    case LOCAL -> folder().toString();
-                    case S3, GCS, AZURE ->
-                            "s3://" + config.s3().bucket() + "/" + config.s3().prefix();
-                });
+        return Cells.clean(blocks.objects().location());
     }
 
-    /** That there are no blocks, and why that may be. */
+    /** The message for a store without blocks, with a hint if the wrong folder was named. */
     public String empty() {
         String none = "no blocks in " + place();
         // The start of a server names the folder above.
-        return switch (config.backend()) {
-            case LOCAL ->
-                    Files.isDirectory(folder().resolve("blocks"))
-                            ? none + ": they may be in " + Cells.clean(folder() + "/blocks")
-                            : none;
-            case S3, GCS, AZURE -> none;
-        };
+        return config.backend() == StorageBackend.LOCAL
+                        && Files.isDirectory(folder().resolve("blocks"))
+                ? none + ": they may be in " + Cells.clean(folder().resolve("blocks").toString())
+                : none;
     }
 
     /** Whether it is in this folder. */

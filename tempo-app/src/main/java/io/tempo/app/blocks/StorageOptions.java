@@ -22,10 +22,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.stream.Stream;
 
-/** Which object storage, in the words of the server's flags. */
+/** Options that select an object store, named like the server's flags. */
 public final class StorageOptions {
 
     private static final String FILE = "config.file";
@@ -35,6 +33,13 @@ public final class StorageOptions {
     private static final String BUCKET = "storage.trace.s3.bucket";
     private static final String PREFIX = "storage.trace.s3.prefix";
     private static final String ENDPOINT = "storage.trace.s3.endpoint";
+
+    private static final String GCS_BUCKET = "storage.trace.gcs.bucket";
+    private static final String GCS_PREFIX = "storage.trace.gcs.prefix";
+    private static final String AZURE_ACCOUNT = "storage.trace.azure.storage_account_name";
+    private static final String AZURE_CONTAINER = "storage.trace.azure.container_name";
+    private static final String AZURE_PREFIX = "storage.trace.azure.prefix";
+    private static final String AZURE_ENDPOINT = "storage.trace.azure.endpoint";
 
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
@@ -52,7 +57,7 @@ public final class StorageOptions {
 
     @Option(
             names = {"-" + BACKEND, "--" + BACKEND},
-            paramLabel = "local|s3",
+            paramLabel = "local|s3|gcs|azure",
             description = "where blocks are kept (default: as configured, or local)")
     private String backend;
 
@@ -67,24 +72,60 @@ public final class StorageOptions {
     @Option(
             names = {"-" + BUCKET, "--" + BUCKET},
             paramLabel = "NAME",
-            description = "the bucket")
+            description = "the S3 bucket")
     private String bucket;
 
     @Option(
             names = {"-" + PREFIX, "--" + PREFIX},
             paramLabel = "PREFIX",
-            description = "what the keys in the bucket begin with")
+            description = "the key prefix in the S3 bucket")
     private String prefix;
 
     @Option(
             names = {"-" + ENDPOINT, "--" + ENDPOINT},
             paramLabel = "HOST",
-            description = "the server of the bucket")
+            description = "the S3 server")
     private String endpoint;
 
-    /** Whether one of the options is there. */
+    @Option(
+            names = {"-" + GCS_BUCKET, "--" + GCS_BUCKET},
+            paramLabel = "NAME",
+            description = "the Google Cloud Storage bucket")
+    private String gcsBucket;
+
+    @Option(
+            names = {"-" + GCS_PREFIX, "--" + GCS_PREFIX},
+            paramLabel = "PREFIX",
+            description = "the key prefix in the Google Cloud Storage bucket")
+    private String gcsPrefix;
+
+    @Option(
+            names = {"-" + AZURE_ACCOUNT, "--" + AZURE_ACCOUNT},
+            paramLabel = "NAME",
+            description = "the Azure storage account")
+    private String azureAccount;
+
+    @Option(
+            names = {"-" + AZURE_CONTAINER, "--" + AZURE_CONTAINER},
+            paramLabel = "NAME",
+            description = "the Azure container")
+    private String azureContainer;
+
+    @Option(
+            names = {"-" + AZURE_PREFIX, "--" + AZURE_PREFIX},
+            paramLabel = "PREFIX",
+            description = "the key prefix in the Azure container")
+    private String azurePrefix;
+
+    @Option(
+            names = {"-" + AZURE_ENDPOINT, "--" + AZURE_ENDPOINT},
+            paramLabel = "SUFFIX",
+            description = "the Azure endpoint suffix (default: blob.core.windows.net)")
+    private String azureEndpoint;
+
+    /** Whether any option names a store. */
     public boolean isGiven() {
-        return Stream.of(file, backend, path, bucket, prefix, endpoint).anyMatch(Objects::nonNull);
+        return !flags().isEmpty();
     }
 
     /**
@@ -114,16 +155,10 @@ public final class StorageOptions {
     }
 
     private StorageConfig.Trace configured() throws CommandFailedException {
-        List<String> flags = new ArrayList<>();
-        // Whatever the file runs: what other components lack is of no interest here.
+        List<String> flags = flags();
+        // Overrides the file's target, so that settings of other components are not required.
         flags.add("-target=all");
         flags.add("-" + EXPAND + "=" + expand);
-        add(flags, FILE, file);
-        add(flags, BACKEND, backend == null && bucket != null ? "s3" : backend);
-        add(flags, PATH, path);
-        add(flags, BUCKET, bucket);
-        add(flags, PREFIX, prefix);
-        add(flags, ENDPOINT, endpoint);
         try {
             return ConfigLoader.load(flags).config().storage().trace();
         } catch (ConfigException e) {
@@ -132,6 +167,35 @@ public final class StorageOptions {
             }
             throw new CommandFailedException(e.getMessage(), e);
         }
+    }
+
+    /** The given options as flags of the server. */
+    private List<String> flags() {
+        List<String> flags = new ArrayList<>();
+        add(flags, FILE, file);
+        add(flags, BACKEND, backend != null ? backend : impliedBackend());
+        add(flags, PATH, path);
+        add(flags, BUCKET, bucket);
+        add(flags, PREFIX, prefix);
+        add(flags, ENDPOINT, endpoint);
+        add(flags, GCS_BUCKET, gcsBucket);
+        add(flags, GCS_PREFIX, gcsPrefix);
+        add(flags, AZURE_ACCOUNT, azureAccount);
+        add(flags, AZURE_CONTAINER, azureContainer);
+        add(flags, AZURE_PREFIX, azurePrefix);
+        add(flags, AZURE_ENDPOINT, azureEndpoint);
+        return flags;
+    }
+
+    /** The backend of the bucket that an option names; null if none does. */
+    private String impliedBackend() {
+        if (bucket != null) {
+            return "s3";
+        }
+        if (gcsBucket != null) {
+            return "gcs";
+        }
+        return azureContainer != null ? "azure" : null;
     }
 
     private static void add(List<String> flags, String name, String value) {

@@ -32,6 +32,7 @@ import java.util.Optional;
 final class AllInOne implements Composition {
 
     private Intake intake;
+    private String location;
 
     /** Null until there is one. */
     private volatile BackendScheduler scheduler;
@@ -40,6 +41,7 @@ final class AllInOne implements Composition {
     public void start(Shell shell) throws IOException {
         Config config = shell.config();
         BlockStore store = StoredBlocks.open(shell);
+        location = store.objects().location();
         BlockList blocks = new BlockList(shell.clock());
         BlockListPoller poller =
                 StoredBlocks.poll(shell, store, blocks, false, this::looksAfterBlocks);
@@ -109,7 +111,7 @@ final class AllInOne implements Composition {
                 : time;
     }
 
-    private static String whereDataIs(Config config) {
+    private String whereDataIs(Config config) {
         StorageConfig.Trace trace = config.storage().trace();
         Path live = config.liveStore().wal().path().toAbsolutePath().normalize();
         return switch (trace.backend()) {
@@ -118,8 +120,7 @@ final class AllInOne implements Composition {
                 boolean together = blocks.endsWith("blocks") && live.startsWith(blocks.getParent());
                 yield together ? blocks.getParent().toString() : blocks + " and " + live;
             }
-            case S3, GCS, AZURE ->
-                    "bucket " + trace.s3().bucket() + ", and until it is there in " + live;
+            case S3, GCS, AZURE -> location + " (recent spans in " + live + ")";
         };
     }
 }

@@ -5,19 +5,44 @@ import io.tempo.core.config.StorageConfig;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.azure.AzureObjectStore;
+import io.tempo.core.storage.gcs.GcsObjectStore;
 import io.tempo.core.storage.s3.S3ObjectStore;
 
 import java.io.IOException;
+import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.stream.Stream;
 
-/** Opens the place that {@code storage.trace} names. */
+/** Opens the object store that {@code storage.trace} names. */
 public final class ObjectStores {
+
+    /**
+     * Loggers of the clients, turned off: Azure's log each exception that they also throw, and the
+     * others log tokens at debug level. Kept here, since unreferenced loggers lose their level.
+     */
+    private static final List<Logger> SILENCED =
+            Stream.of(
+                            "com.azure",
+                            "com.microsoft.aad",
+                            "reactor",
+                            "com.google.api.client",
+                            "com.google.auth",
+                            "org.apache.http")
+                    .map(Logger::getLogger)
+                    .toList();
+
+    static {
+        SILENCED.forEach(logger -> logger.setLevel(Level.OFF));
+    }
 
     private ObjectStores() {}
 
     /**
-     * Opens the store. Classes for other places than the configured one are not loaded.
+     * Opens the store. The libraries of other backends are not loaded.
      *
-     * @throws IOException naming the key of what cannot be used
+     * @throws IOException naming the key that is wrong, or the store and its response
      */
     public static ObjectStore open(StorageConfig.Trace trace, MeterRegistry metrics)
             throws IOException {
@@ -30,11 +55,8 @@ public final class ObjectStores {
                 }
             }
             case S3 -> S3ObjectStore.open(trace.s3(), metrics);
-            case GCS, AZURE ->
-                    throw new IOException(
-                            "storage.trace.backend "
-                                    + trace.backend()
-                                    + " is not supported by this build: use local or s3");
+            case GCS -> GcsObjectStore.open(trace.gcs(), metrics);
+            case AZURE -> AzureObjectStore.open(trace.azure(), metrics);
         };
     }
 
@@ -46,7 +68,9 @@ public final class ObjectStores {
     static void check(StorageConfig.Trace trace) throws IOException {
         switch (trace.backend()) {
             case S3 -> S3ObjectStore.check(trace.s3());
-            case LOCAL, GCS, AZURE -> {}
+            case GCS -> GcsObjectStore.check(trace.gcs());
+            case AZURE -> AzureObjectStore.check(trace.azure());
+            case LOCAL -> {}
         }
     }
 }

@@ -180,8 +180,11 @@ final class Checks {
         if (backend.equals("s3")) {
             required("storage.trace.s3.bucket", "storage.trace.backend is s3");
         }
-        if (backend.equals("gcs") || backend.equals("azure")) {
-            block("storage.trace.backend", backend + " is not supported yet; use local or s3");
+        if (backend.equals("gcs")) {
+            required("storage.trace.gcs.bucket_name", "storage.trace.backend is gcs");
+        }
+        if (backend.equals("azure")) {
+            required("storage.trace.azure.container_name", "storage.trace.backend is azure");
         }
         if (backend.equals("local")
                 && values.isWrittenAt("storage.trace.backend")

@@ -30,6 +30,9 @@ public record BucketSettings(
         int parallelParts,
         long largestCopy) {
 
+    /** The {@link #largestCopy} of a bucket that cannot copy. */
+    public static final long NO_COPIES = -1;
+
     /**
      * Normalizes a configured prefix: empty, or with a slash at the end and none at the start.
      *

@@ -192,6 +192,8 @@ public abstract class BucketStore implements ObjectStore {
         }
         if (size <= settings.largestCopy()) {
             client.write("copy", from, (within, name) -> within.copy(name, client.name(to)));
+        } else if (size <= settings.parts().first()) {
+            put(to, get(from));
         } else {
             readAndWrite(open(from, size), to);
         }

@@ -1,6 +1,9 @@
 package io.tempo.core.storage.bucket;
 
+import io.tempo.core.storage.Ranges;
+
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.function.Supplier;
 
@@ -27,5 +30,16 @@ public record Payload(long length, Supplier<InputStream> streams) {
     /** A new stream of the body. */
     public InputStream open() {
         return streams.get();
+    }
+
+    /** A copy of the body in memory. */
+    public byte[] bytes() throws RequestException {
+        try {
+            byte[] bytes = new byte[Math.toIntExact(length)];
+            open().readNBytes(bytes, 0, bytes.length);
+            return bytes;
+        } catch (IOException e) {
+            throw new RequestException(RequestException.Kind.OTHER, Ranges.reason(e), e);
+        }
     }
 }

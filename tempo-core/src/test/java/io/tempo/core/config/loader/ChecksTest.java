@@ -216,9 +216,9 @@ class ChecksTest {
     @Test
     void aBackendThatThereIsNotIsRefusedAtStart() {
         assertThat(warnings("storage: {trace: {backend: gcs}}").getFirst())
-                .contains("storage.trace.backend: gcs is not supported yet; use local or s3");
+                .contains("storage.trace.gcs.bucket_name", "is required");
         assertThatThrownBy(() -> ConfigLoader.load(List.of("-storage.trace.backend=azure")))
-                .hasMessageContaining("azure is not supported");
+                .hasMessageContaining("storage.trace.azure.container_name");
         assertThatThrownBy(() -> ConfigLoader.load(List.of("-storage.trace.backend=s3")))
                 .hasMessageContaining("storage.trace.s3.bucket is required");
     }

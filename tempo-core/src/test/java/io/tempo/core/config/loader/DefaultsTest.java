@@ -148,7 +148,6 @@ class DefaultsTest {
         assertThat(config.streamOverHttpEnabled()).isTrue();
         assertThat(config.storage().trace().backend()).isEqualTo(StorageBackend.LOCAL);
         assertThat(config.storage().trace().local().path()).hasToString("./tempo-data/blocks");
-        assertThat(config.storage().trace().wal().path()).hasToString("./tempo-data/wal");
         assertThat(config.liveStore().wal().path()).hasToString("./tempo-data/live-store/traces");
         assertThat(config.distributor().receivers().otlpGrpc().orElseThrow().endpoint())
                 .isEqualTo("localhost:4317");
@@ -180,7 +179,6 @@ class DefaultsTest {
     void aNamedBackendBringsTheReferencesPaths() {
         Config config = ConfigLoader.fromYaml("storage: {trace: {backend: local}}");
         assertThat(config.storage().trace().local().path()).hasToString("/var/tempo/blocks");
-        assertThat(config.storage().trace().wal().path()).hasToString("/var/tempo/wal");
         assertThat(config.liveStore().wal().path()).hasToString("/var/tempo/live-store/traces");
     }
 
@@ -189,10 +187,10 @@ class DefaultsTest {
         Config config =
                 ConfigLoader.fromYaml(
                         """
-                        storage: {trace: {wal: {path: /w}}}
+                        live_store: {wal: {path: /w}}
                         distributor: {receivers: {otlp: {protocols: {http:}}}}
                         """);
-        assertThat(config.storage().trace().wal().path()).hasToString("/w");
+        assertThat(config.liveStore().wal().path()).hasToString("/w");
         assertThat(config.distributor().receivers().otlpGrpc()).isEmpty();
         assertThat(config.distributor().receivers().otlpHttp().orElseThrow().endpoint())
                 .isEqualTo("localhost:4318");

@@ -1,0 +1,47 @@
+package io.tempo.core.config;
+
+import io.tempo.core.config.schema.Secret;
+import io.tempo.core.config.schema.Section;
+
+import java.time.Duration;
+
+/**
+ * Block {@code storage.trace.azure}.
+ *
+ * @param useFederatedToken authenticate by workload identity
+ * @param userAssignedId client id of a user-assigned managed identity
+ * @param endpointSuffix the domain below the account's name, or host:port of an emulator
+ * @param maxBuffers blocks of one file that are uploaded at a time
+ * @param bufferSize bytes of a block of an upload; 0 for the default
+ * @param hedgeRequestsAt after which a read is repeated in parallel; zero for never
+ */
+public record AzureConfig(
+        String storageAccountName,
+        Secret storageAccountKey,
+        boolean useManagedIdentity,
+        boolean useFederatedToken,
+        String userAssignedId,
+        String containerName,
+        String prefix,
+        String endpointSuffix,
+        int maxBuffers,
+        long bufferSize,
+        Duration hedgeRequestsAt,
+        int hedgeRequestsUpTo) {
+
+    static AzureConfig of(Section s) {
+        return new AzureConfig(
+                s.text("storage_account_name"),
+                s.secret("storage_account_key"),
+                s.bool("use_managed_identity"),
+                s.bool("use_federated_token"),
+                s.text("user_assigned_id"),
+                s.text("container_name"),
+                s.text("prefix"),
+                s.text("endpoint_suffix"),
+                s.integer("max_buffers"),
+                s.number("buffer_size"),
+                s.duration("hedge_requests_at"),
+                s.integer("hedge_requests_up_to"));
+    }
+}

@@ -1,0 +1,44 @@
+package io.tempo.core.config;
+
+import io.tempo.core.config.schema.Section;
+
+import java.time.Duration;
+import java.util.Map;
+
+/**
+ * Block {@code storage.trace.gcs}.
+ *
+ * @param chunkBufferSize bytes of a chunk of a resumable upload; 0 for the default
+ * @param endpoint URL of the JSON API; "" for Google's
+ * @param hedgeRequestsAt after which a read is repeated in parallel; zero for never
+ * @param insecure no credentials and no check of certificates, for emulators
+ * @param maxRetries of a request after its first attempt
+ */
+public record GcsConfig(
+        String bucketName,
+        String prefix,
+        long chunkBufferSize,
+        String endpoint,
+        Duration hedgeRequestsAt,
+        int hedgeRequestsUpTo,
+        boolean insecure,
+        String objectCacheControl,
+        Map<String, String> objectMetadata,
+        int listBlocksConcurrency,
+        int maxRetries) {
+
+    static GcsConfig of(Section s) {
+        return new GcsConfig(
+                s.text("bucket_name"),
+                s.text("prefix"),
+                s.number("chunk_buffer_size"),
+                s.text("endpoint"),
+                s.duration("hedge_requests_at"),
+                s.integer("hedge_requests_up_to"),
+                s.bool("insecure"),
+                s.text("object_cache_control"),
+                s.textMap("object_metadata"),
+                s.integer("list_blocks_concurrency"),
+                s.integer("max_retries"));
+    }
+}

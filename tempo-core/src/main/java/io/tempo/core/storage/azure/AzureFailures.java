@@ -1,0 +1,96 @@
+package io.tempo.core.storage.azure;
+
+import com.azure.core.exception.HttpResponseException;
+import com.azure.core.exception.UnexpectedLengthException;
+import com.azure.core.http.HttpHeaderName;
+import com.azure.core.http.HttpResponse;
+
+import io.tempo.core.storage.bucket.RequestException;
+import io.tempo.core.storage.bucket.RequestException.Kind;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.util.Objects;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+import javax.xml.stream.XMLStreamException;
+
+/** Classifies the failures of the Azure SDK, which are unchecked and often wrapped. */
+final class AzureFailures {
+
+    private static final HttpHeaderName ERROR_CODE = HttpHeaderName.fromString("x-ms-error-code");
+    private static final Pattern MESSAGE = Pattern.compile("<Message>([^<\\r\\n]*)");
+
+    private AzureFailures() {}
+
+    static <T> T send(Supplier<T> request) throws RequestException {
+        try {
+            return request.get();
+        } catch (RuntimeException e) {
+            throw of(e);
+        }
+    }
+
+    private static RequestException of(RuntimeException e) {
+        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+            if (cause instanceof InterruptedException) {
+                Thread.currentThread().interrupt();
+            } else if (cause instanceof HttpResponseException refused
+                    && refused.getResponse() != null
+                    && refused.getResponse().getStatusCode() >= 300) {
+                return refused(refused);
+            }
+        }
+        String reason = firstLine(e);
+        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+            if (cause instanceof IOException
+                    || cause instanceof TimeoutException
+                    || cause instanceof XMLStreamException
+                    || cause instanceof UnexpectedLengthException) {
+                return new RequestException(Kind.TRANSIENT, firstLine(cause), e);
+            }
+            if (!reason.contains(firstLine(cause))) {
+                reason += ": " + firstLine(cause);
+            }
+        }
+        return new RequestException(Kind.OTHER, reason, e);
+    }
+
+    private static String firstLine(Throwable e) {
+        String fallback = e instanceof ConnectException ? "cannot connect" : e.toString();
+        return Objects.toString(e.getMessage(), fallback).lines().findFirst().orElse(fallback);
+    }
+
+    /** Codes are those of "Blob Storage error codes" in the REST API reference. */
+    private static RequestException refused(HttpResponseException e) {
+        HttpResponse response = e.getResponse();
+        String code = Objects.toString(response.getHeaderValue(ERROR_CODE), "");
+        Kind kind = Kind.of(response.getStatusCode());
+        kind =
+                switch (code) {
+                    case "BlobNotFound" -> Kind.MISSING;
+                    case "BlobAlreadyExists" -> Kind.CONDITION_FAILED;
+                    case "BlobArchived", "BlobUsesCustomerSpecifiedEncryption" -> Kind.FORBIDDEN;
+                    // Another upload to the blob has committed, which discards all other blocks.
+                    case "InvalidBlockList" -> Kind.UPLOAD_GONE;
+                    // A missing container or account is not a missing object.
+                    default -> kind == Kind.MISSING ? Kind.OTHER : kind;
+                };
+        StringBuilder reason = new StringBuilder("status " + response.getStatusCode());
+        if (!code.isEmpty()) {
+            reason.append(' ').append(code);
+        }
+        Matcher message = MESSAGE.matcher(String.valueOf(e.getMessage()));
+        if (message.find()) {
+            reason.append(", ").append(message.group(1));
+        }
+        String request = response.getHeaderValue(HttpHeaderName.X_MS_REQUEST_ID);
+        if (request != null) {
+            reason.append(", request ").append(request);
+        }
+        return new RequestException(kind, reason.toString(), e);
+    }
+}

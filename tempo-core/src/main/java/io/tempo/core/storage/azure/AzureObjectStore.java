@@ -1,0 +1,87 @@
+package io.tempo.core.storage.azure;
+
+import com.azure.core.http.HttpClient;
+import com.azure.storage.blob.BlobContainerClient;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.core.config.AzureConfig;
+import io.tempo.core.config.BackoffConfig;
+import io.tempo.core.storage.bucket.Bucket;
+import io.tempo.core.storage.bucket.BucketSettings;
+import io.tempo.core.storage.bucket.BucketStore;
+import io.tempo.core.storage.bucket.PartSizes;
+import io.tempo.core.storage.bucket.RequestMetrics;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+
+/** Objects in a container of Azure Blob Storage, as {@code storage.trace.azure} configures it. */
+public final class AzureObjectStore extends BucketStore {
+
+    private static final int ATTEMPTS = 6;
+    private static final BackoffConfig BACKOFF =
+            BackoffConfig.endless(Duration.ofMillis(200), Duration.ofSeconds(4));
+
+    private AzureObjectStore(AzureBucket bucket, BucketSettings settings, RequestMetrics metrics) {
+        super(bucket, settings, metrics);
+    }
+
+    /**
+     * Connects, and checks that the container can be listed.
+     *
+     * @throws IOException naming the key that is wrong, or the container and the server's response
+     */
+    public static AzureObjectStore open(AzureConfig config, MeterRegistry metrics)
+            throws IOException {
+        return open(
+                config, metrics, System.getenv(), AzureConnection.http(Bucket.SILENCE), BACKOFF);
+    }
+
+    /**
+     * @param http sends all requests, also those for tokens
+     */
+    static AzureObjectStore open(
+            AzureConfig config,
+            MeterRegistry registry,
+            Map<String, String> environment,
+            HttpClient http,
+            BackoffConfig backoff)
+            throws IOException {
+        BucketSettings settings = settings(config, backoff);
+        RequestMetrics metrics = new RequestMetrics(registry);
+        BlobContainerClient client = AzureConnection.open(config, environment, http, metrics);
+        AzureObjectStore store = new AzureObjectStore(new AzureBucket(client), settings, metrics);
+        store.checkAccessOrClose();
+        return store;
+    }
+
+    /**
+     * Checks the configuration without sending a request.
+     *
+     * @throws IOException naming the key that is wrong
+     */
+    public static void check(AzureConfig config) throws IOException {
+        settings(config, BACKOFF);
+        AzureConnection.open(
+                config,
+                System.getenv(),
+                AzureConnection.http(Bucket.SILENCE),
+                new RequestMetrics(new SimpleMeterRegistry()));
+    }
+
+    private static BucketSettings settings(AzureConfig config, BackoffConfig backoff)
+            throws IOException {
+        return new BucketSettings(
+                BucketSettings.prefix("storage.trace.azure.prefix", config.prefix()),
+                ATTEMPTS,
+                backoff,
+                config.hedgeRequestsAt(),
+                config.hedgeRequestsUpTo(),
+                /* listConcurrency= */ 1,
+                PartSizes.of(config.bufferSize()),
+                Math.max(1, config.maxBuffers()),
+                BucketSettings.NO_COPIES);
+    }
+}

@@ -1,0 +1,213 @@
+package io.tempo.core.storage.gcs;
+
+import static io.tempo.core.storage.gcs.GcsFailures.send;
+
+import com.google.api.client.http.HttpResponse;
+import com.google.api.services.storage.Storage;
+import com.google.api.services.storage.model.Objects;
+import com.google.api.services.storage.model.StorageObject;
+
+import io.tempo.core.config.GcsConfig;
+import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.VersionedObject;
+import io.tempo.core.storage.bucket.Bucket;
+import io.tempo.core.storage.bucket.Payload;
+import io.tempo.core.storage.bucket.RequestException;
+import io.tempo.core.storage.bucket.RequestException.Kind;
+import io.tempo.core.storage.bucket.ResponseBody;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The requests that are made of one GCS bucket. The version of an object is its generation. */
+final class GcsBucket implements Bucket {
+
+    private static final Logger LOG = LoggerFactory.getLogger(GcsBucket.class);
+
+    private static final String UPLOAD_MARK = "tempo-upload";
+
+    /** The generation that a conditional write names if the object must not exist. */
+    private static final long ABSENT = 0;
+
+    private final Storage client;
+    private final GcsConfig config;
+    private final String bucket;
+
+    /**
+     * @param client shut down with this
+     */
+    GcsBucket(Storage client, GcsConfig config) {
+        this.client = client;
+        this.config = config;
+        this.bucket = config.bucketName();
+    }
+
+    @Override
+    public String url() {
+        return "gs://" + bucket + '/';
+    }
+
+    @Override
+    public String endpoint() {
+        return client.getRootUrl();
+    }
+
+    @Override
+    public VersionedObject get(String name) throws RequestException {
+        return send(() -> download(name, null));
+    }
+
+    @Override
+    public byte[] get(String name, long offset, int length) throws RequestException {
+        return send(() -> download(name, "bytes=" + offset + '-' + (offset + length - 1)))
+                .content();
+    }
+
+    private VersionedObject download(String name, String range) throws IOException {
+        Storage.Objects.Get request = client.objects().get(bucket, name);
+        // A compressed response would have neither the object's length nor its ranges.
+        request.getRequestHeaders().setRange(range).setAcceptEncoding("identity");
+        HttpResponse response = request.executeMedia();
+        try {
+            InputStream in = response.getContent();
+            byte[] content =
+                    ResponseBody.read(
+                            in == null ? InputStream.nullInputStream() : in,
+                            response.getHeaders().getContentLength());
+            response.ignore(); // returns the connection to the pool
+            return new VersionedObject(
+                    content, response.getHeaders().getFirstHeaderStringValue("x-goog-generation"));
+        } catch (IOException e) {
+            response.disconnect();
+            throw e;
+        }
+    }
+
+    @Override
+    public Head head(String name) throws RequestException {
+        StorageObject object = send(() -> client.objects().get(bucket, name).execute());
+        ObjectInfo info = info(object);
+        Map<String, String> metadata = object.getMetadata();
+        return new Head(
+                info.size(),
+                info.modified(),
+                String.valueOf(object.getGeneration()),
+                metadata == null ? null : metadata.get(UPLOAD_MARK));
+    }
+
+    private static ObjectInfo info(StorageObject object) {
+        return new ObjectInfo(
+                object.getName(),
+                object.getSize() == null ? 0 : object.getSize().longValue(),
+                Instant.ofEpochMilli(object.getUpdated().getValue()));
+    }
+
+    @Override
+    public Page list(Listing listing) throws RequestException {
+        Objects page =
+                send(
+                        () ->
+                                client.objects()
+                                        .list(bucket)
+                                        .setPrefix(listing.prefix())
+                                        .setDelimiter(listing.folders() ? "/" : null)
+                                        .setStartOffset(listing.after())
+                                        .setPageToken(listing.token())
+                                        .setMaxResults((long) listing.limit())
+                                        .setFields(
+                                                "kind,nextPageToken,prefixes,items(name,size,updated)")
+                                        .execute());
+        if (page == null || !"storage#objects".equals(page.getKind())) {
+            throw new RequestException(Kind.TRANSIENT, "the response is not a listing", null);
+        }
+        return new Page(
+                page.getItems() == null
+                        ? List.of()
+                        : page.getItems().stream().map(GcsBucket::info).toList(),
+                page.getPrefixes() == null ? List.of() : page.getPrefixes(),
+                page.getNextPageToken());
+    }
+
+    @Override
+    public void put(String name, Payload content) throws RequestException {
+        send(() -> insert(properties(name, null), content, null));
+    }
+
+    @Override
+    public String putIf(String name, Payload content, String version, String mark)
+            throws RequestException {
+        long expected;
+        try {
+            expected = version == null ? ABSENT : Long.parseLong(version);
+        } catch (NumberFormatException e) {
+            // Versions may come from clients, as ETags.
+            throw new RequestException(Kind.CONDITION_FAILED, "no such generation", e);
+        }
+        return String.valueOf(
+                send(() -> insert(properties(name, mark), content, expected)).getGeneration());
+    }
+
+    /**
+     * Writes properties and content in one request.
+     *
+     * @param generation that is replaced; null for any
+     */
+    private StorageObject insert(StorageObject properties, Payload content, Long generation)
+            throws IOException {
+        Storage.Objects.Insert request =
+                client.objects()
+                        .insert(bucket, properties, new PayloadContent(content))
+                        .setIfGenerationMatch(generation);
+        request.setDisableGZipContent(true).getMediaHttpUploader().setDirectUploadEnabled(true);
+        return request.execute();
+    }
+
+    /**
+     * @param mark null for none
+     */
+    private StorageObject properties(String name, String mark) {
+        Map<String, String> metadata = new HashMap<>(config.objectMetadata());
+        if (mark != null) {
+            metadata.put(UPLOAD_MARK, mark);
+        }
+        String cacheControl = config.objectCacheControl();
+        return new StorageObject()
+                .setName(name)
+                .setContentType(Payload.CONTENT_TYPE)
+                .setCacheControl(cacheControl.isEmpty() ? null : cacheControl)
+                .setMetadata(metadata.isEmpty() ? null : metadata);
+    }
+
+    @Override
+    public Upload upload(String name, String mark) throws RequestException {
+        return send(() -> ResumableUpload.begin(client, bucket, properties(name, mark)));
+    }
+
+    @Override
+    public void copy(String from, String to) throws RequestException {
+        Storage.Objects.Copy request =
+                send(() -> client.objects().copy(bucket, from, bucket, to, null));
+        send(request.setDisableGZipContent(true)::execute);
+    }
+
+    @Override
+    public void delete(String name) throws RequestException {
+        send(() -> client.objects().delete(bucket, name).execute());
+    }
+
+    @Override
+    public void close() {
+        try {
+            client.getRequestFactory().getTransport().shutdown();
+        } catch (IOException e) {
+            LOG.debug("closing the connections to {} failed", endpoint(), e);
+        }
+    }
+}

@@ -1,0 +1,139 @@
+package io.tempo.core.storage.gcs;
+
+import com.google.api.client.http.HttpRequest;
+import com.google.api.client.http.apache.v2.ApacheHttpTransport;
+import com.google.api.client.json.gson.GsonFactory;
+import com.google.api.client.util.SslUtils;
+import com.google.api.services.storage.Storage;
+import com.google.api.services.storage.StorageScopes;
+import com.google.auth.http.HttpCredentialsAdapter;
+import com.google.auth.oauth2.GoogleCredentials;
+
+import io.tempo.core.config.GcsConfig;
+import io.tempo.core.storage.bucket.RequestMetrics;
+
+import org.apache.http.HttpRequestInterceptor;
+import org.apache.http.HttpResponseInterceptor;
+import org.apache.http.conn.ssl.NoopHostnameVerifier;
+import org.apache.http.conn.ssl.SSLConnectionSocketFactory;
+import org.apache.http.impl.client.HttpClientBuilder;
+import org.apache.http.protocol.HttpCoreContext;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+
+/** Makes a client of the JSON API. It does not retry: {@link GcsObjectStore} does. */
+final class GcsConnection {
+
+    /** More reads than these wait for one another; the poller alone makes fifty at a time. */
+    private static final int MAX_CONNECTIONS = 256;
+
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final String BEGAN = "io.tempo.began";
+
+    private GcsConnection() {}
+
+    /**
+     * @param credentials null to send none
+     * @param silence how long the server may send nothing
+     */
+    static Storage open(
+            GcsConfig config,
+            GoogleCredentials credentials,
+            RequestMetrics metrics,
+            Duration silence)
+            throws IOException {
+        String root = rootUrl(config.endpoint());
+        HttpCredentialsAdapter authorization =
+                credentials == null
+                        ? null
+                        : new HttpCredentialsAdapter(
+                                credentials.createScoped(StorageScopes.CLOUD_PLATFORM));
+        return new Storage.Builder(
+                        transport(config.insecure(), metrics),
+                        GsonFactory.getDefaultInstance(),
+                        request -> {
+                            configure(request, silence);
+                            if (authorization != null) {
+                                authorization.initialize(request);
+                            }
+                        })
+                .setRootUrl(root)
+                .setApplicationName("tempo")
+                .build();
+    }
+
+    private static void configure(HttpRequest request, Duration silence) {
+        request.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis())
+                .setReadTimeout((int) silence.toMillis())
+                // Used only after a 401, with a new token.
+                .setNumberOfRetries(1)
+                // A resumable upload answers 308, which is no redirect there.
+                .setFollowRedirects(false)
+                .setLoggingEnabled(false);
+    }
+
+    private static ApacheHttpTransport transport(boolean insecure, RequestMetrics metrics)
+            throws IOException {
+        HttpRequestInterceptor sent =
+                (_, context) -> context.setAttribute(BEGAN, System.nanoTime());
+        HttpResponseInterceptor answered =
+                (response, context) ->
+                        metrics.answered(
+                                HttpCoreContext.adapt(context)
+                                        .getRequest()
+                                        .getRequestLine()
+                                        .getMethod(),
+                                response.getStatusLine().getStatusCode(),
+                                (Long) context.getAttribute(BEGAN));
+        HttpClientBuilder http =
+                ApacheHttpTransport.newDefaultHttpClientBuilder()
+                        .setMaxConnTotal(MAX_CONNECTIONS)
+                        .setMaxConnPerRoute(MAX_CONNECTIONS)
+                        .disableContentCompression()
+                        .addInterceptorLast(sent)
+                        .addInterceptorLast(answered);
+        if (insecure) {
+            try {
+                http.setSSLSocketFactory(
+                        new SSLConnectionSocketFactory(
+                                SslUtils.trustAllSSLContext(), NoopHostnameVerifier.INSTANCE));
+            } catch (GeneralSecurityException e) {
+                throw new IOException("storage.trace.gcs: cannot set up TLS: " + e.getMessage(), e);
+            }
+        }
+        return new ApacheHttpTransport(http.build());
+    }
+
+    /**
+     * The URL that {@code storage/v1/} and {@code upload/} are below. The configured endpoint may
+     * end with {@code /storage/v1/}, as it does for Tempo.
+     */
+    static String rootUrl(String endpoint) throws IOException {
+        if (endpoint.isEmpty()) {
+            return Storage.DEFAULT_ROOT_URL;
+        }
+        String url = endpoint.contains("://") ? endpoint : "https://" + endpoint;
+        URISyntaxException malformed = null;
+        try {
+            URI uri = new URI(url);
+            if (uri.getScheme().matches("https?")
+                    && uri.getRawAuthority() != null
+                    && uri.getUserInfo() == null
+                    && uri.getQuery() == null) {
+                return url.replaceFirst("(/storage/v1)?/*$", "/");
+            }
+        } catch (URISyntaxException e) {
+            malformed = e;
+        }
+        throw new IOException(
+                "storage.trace.gcs.endpoint: expected a URL such as"
+                        + " https://storage.googleapis.com/storage/v1/, found '"
+                        + endpoint
+                        + "'",
+                malformed);
+    }
+}

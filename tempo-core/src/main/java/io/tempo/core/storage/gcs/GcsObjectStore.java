@@ -1,0 +1,98 @@
+package io.tempo.core.storage.gcs;
+
+import com.google.auth.oauth2.GoogleCredentials;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.config.BackoffConfig;
+import io.tempo.core.config.GcsConfig;
+import io.tempo.core.storage.bucket.Bucket;
+import io.tempo.core.storage.bucket.BucketSettings;
+import io.tempo.core.storage.bucket.BucketStore;
+import io.tempo.core.storage.bucket.PartSizes;
+import io.tempo.core.storage.bucket.RequestMetrics;
+
+import java.io.IOException;
+import java.time.Duration;
+
+/** Objects in a bucket of Google Cloud Storage, as {@code storage.trace.gcs} configures it. */
+public final class GcsObjectStore extends BucketStore {
+
+    /** Begins at a second, because GCS throttles an object that is written more often. */
+    private static final BackoffConfig BACKOFF =
+            BackoffConfig.endless(Duration.ofSeconds(1), Duration.ofSeconds(16));
+
+    /** A copy is one request, which may time out for larger objects. */
+    private static final long LARGEST_COPY = 256 << 20;
+
+    private GcsObjectStore(GcsBucket bucket, BucketSettings settings, RequestMetrics metrics) {
+        super(bucket, settings, metrics);
+    }
+
+    /**
+     * Connects with Application Default Credentials, and checks that the bucket can be listed.
+     *
+     * @throws IOException naming the key that is wrong, or the bucket and the server's response
+     */
+    public static GcsObjectStore open(GcsConfig config, MeterRegistry metrics) throws IOException {
+        check(config);
+        GoogleCredentials credentials = config.insecure() ? null : defaultCredentials();
+        return open(config, metrics, credentials, BACKOFF, Bucket.SILENCE);
+    }
+
+    /**
+     * @param credentials null to send none
+     * @param silence how long the server may send nothing
+     */
+    static GcsObjectStore open(
+            GcsConfig config,
+            MeterRegistry registry,
+            GoogleCredentials credentials,
+            BackoffConfig backoff,
+            Duration silence)
+            throws IOException {
+        BucketSettings settings = settings(config, backoff);
+        RequestMetrics metrics = new RequestMetrics(registry);
+        GcsBucket bucket =
+                new GcsBucket(GcsConnection.open(config, credentials, metrics, silence), config);
+        GcsObjectStore store = new GcsObjectStore(bucket, settings, metrics);
+        store.checkAccessOrClose();
+        return store;
+    }
+
+    /**
+     * Checks the configuration without sending a request or looking for credentials.
+     *
+     * @throws IOException naming the key that is wrong
+     */
+    public static void check(GcsConfig config) throws IOException {
+        GcsConnection.rootUrl(config.endpoint());
+        settings(config, BACKOFF);
+    }
+
+    private static GoogleCredentials defaultCredentials() throws IOException {
+        try {
+            return GoogleCredentials.getApplicationDefault();
+        } catch (IOException | IllegalArgumentException e) {
+            throw new IOException(
+                    "storage.trace.gcs: no usable credentials; use workload identity, or set"
+                            + " GOOGLE_APPLICATION_CREDENTIALS to a key file: "
+                            + String.valueOf(e.getMessage()).lines().findFirst().orElse(""),
+                    e);
+        }
+    }
+
+    private static BucketSettings settings(GcsConfig config, BackoffConfig backoff)
+            throws IOException {
+        long chunk = Math.ceilDiv(config.chunkBufferSize(), PartSizes.UNIT) * PartSizes.UNIT;
+        return new BucketSettings(
+                BucketSettings.prefix("storage.trace.gcs.prefix", config.prefix()),
+                Math.clamp(config.maxRetries() + 1L, 1, Integer.MAX_VALUE),
+                backoff,
+                config.hedgeRequestsAt(),
+                config.hedgeRequestsUpTo(),
+                Math.max(1, config.listBlocksConcurrency()),
+                PartSizes.of(chunk),
+                /* parallelParts= */ 1,
+                LARGEST_COPY);
+    }
+}
