@@ -29,6 +29,7 @@ import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 import software.amazon.awssdk.utils.StringUtils;
 
@@ -65,6 +66,7 @@ final class S3Bucket implements Bucket {
     private final AwsRequestOverrideConfiguration writingPart;
     private final AwsRequestOverrideConfiguration completing;
     private final AwsRequestOverrideConfiguration copying;
+    private final SupersededVersions superseded = new SupersededVersions(this::delete);
     private volatile Tags tags = Tags.UNKNOWN;
 
     /**
@@ -214,11 +216,11 @@ final class S3Bucket implements Bucket {
         put(name, content, PutObjectRequest.builder().overrideConfiguration(writing));
     }
 
-    private String put(String name, Payload content, PutObjectRequest.Builder request)
+    private PutObjectResponse put(String name, Payload content, PutObjectRequest.Builder request)
             throws RequestException {
         RequestBody body = body(content);
         request.bucket(bucket).key(name);
-        return write(body, md5 -> client.putObject(request.contentMD5(md5).build(), body)).eTag();
+        return write(body, md5 -> client.putObject(request.contentMD5(md5).build(), body));
     }
 
     @Override
@@ -253,15 +255,16 @@ final class S3Bucket implements Bucket {
      */
     private String putIfMatch(String name, Payload content, String tag, String mark)
             throws RequestException {
+        PutObjectRequest.Builder request =
+                PutObjectRequest.builder()
+                        .metadata(Map.of(UPLOAD_MARK, mark))
+                        .ifMatch(tag)
+                        .ifNoneMatch(tag == null ? "*" : null)
+                        .overrideConfiguration(writingOnCondition);
         try {
-            return put(
-                    name,
-                    content,
-                    PutObjectRequest.builder()
-                            .metadata(Map.of(UPLOAD_MARK, mark))
-                            .ifMatch(tag)
-                            .ifNoneMatch(tag == null ? "*" : null)
-                            .overrideConfiguration(writingOnCondition));
+            return tag == null
+                    ? put(name, content, request).eTag()
+                    : superseded.replace(name, () -> put(name, content, request)).eTag();
         } catch (RequestException e) {
             throw S3Failures.ofConditional(e);
         }
@@ -269,7 +272,13 @@ final class S3Bucket implements Bucket {
 
     @Override
     public void delete(String name) throws RequestException {
-        DeleteObjectRequest.Builder request = DeleteObjectRequest.builder().bucket(bucket).key(name);
+        delete(name, null);
+    }
+
+    /** Deletes one version of an object for good, or the object if {@code versionId} is null. */
+    private void delete(String name, String versionId) throws RequestException {
+        DeleteObjectRequest.Builder request =
+                DeleteObjectRequest.builder().bucket(bucket).key(name).versionId(versionId);
         write(
                 RequestBody.empty(),
                 md5 -> client.deleteObject(request.overrideConfiguration(deleting(md5)).build()));

@@ -1,0 +1,63 @@
+package io.tempo.core.storage.s3;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tempo.core.storage.bucket.RequestException;
+
+import org.junit.jupiter.api.Test;
+
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
+
+import java.util.ArrayList;
+import java.util.List;
+
+class SupersededVersionsTest {
+
+    private final List<String> deleted = new ArrayList<>();
+    private RequestException.Kind failure;
+    private final SupersededVersions versions =
+            new SupersededVersions(
+                    (name, version) -> {
+                        deleted.add(name + "@" + version);
+                        if (failure != null) {
+                            throw new RequestException(failure, "refused", null);
+                        }
+                    });
+
+    private void replace(String name, String... ids) throws RequestException {
+        for (String id : ids) {
+            versions.replace(name, () -> PutObjectResponse.builder().versionId(id).build());
+        }
+    }
+
+    @Test
+    void onlyVersionsThatWereReplacedAreDeleted() throws RequestException {
+        replace("lease", "1", "2", "2");
+        replace("other", "7");
+        replace("unversioned", null, null, "null", "null");
+        assertThatThrownBy(
+                        () ->
+                                versions.replace(
+                                        "lease",
+                                        () -> {
+                                            throw new RequestException(
+                                                    RequestException.Kind.CONDITION_FAILED,
+                                                    "412",
+                                                    null);
+                                        }))
+                .isInstanceOf(RequestException.class);
+
+        assertThat(deleted).containsExactly("lease@1");
+    }
+
+    @Test
+    void aFailedDeletionFailsNoWriteAndAForbiddenOneIsTheLast() throws RequestException {
+        failure = RequestException.Kind.TRANSIENT;
+        replace("lease", "1", "2");
+        failure = RequestException.Kind.FORBIDDEN;
+        replace("lease", "3", "4", "5");
+
+        assertThat(deleted).containsExactly("lease@1", "lease@2");
+    }
+}
