@@ -79,6 +79,7 @@ final class Help {
 
     private static Map<String, String> summaries() {
         Map<String, String> summaries = new LinkedHashMap<>();
+        summaries.put(Demo.COMMAND, "Runs the server with the traces of an example shop.");
         for (Class<?> type : TempoCommand.COMMANDS) {
             CommandLine.Command command = type.getAnnotation(CommandLine.Command.class);
             summaries.put(command.name(), command.description()[0]);

@@ -18,18 +18,32 @@ final class Server {
     /** The exit code of {@code -XX:+ExitOnOutOfMemoryError}. */
     private static final int OUT_OF_MEMORY = 3;
 
+    /** Work that runs beside the server. */
+    interface Companion {
+
+        Companion NONE = new Companion() {};
+
+        default void started(TempoProcess process) {}
+
+        default void stopping() {}
+
+        /** Also called if the start has failed. */
+        default void stopped() {}
+    }
+
     private Server() {}
 
     /**
      * Starts, and runs until a part fails; gives the exit code. The process stops when the JVM
      * ends, be it for that or because of a signal.
      */
-    static int run(LoadedConfig loaded) {
+    static int run(LoadedConfig loaded, Companion companion) {
         Thread.setDefaultUncaughtExceptionHandler(Server::uncaught);
         TempoProcess process;
         try {
             process = TempoProcess.listen(loaded);
         } catch (StartException e) {
+            companion.stopped();
             // As -config.verify says it.
             String prefix = e.isOfConfiguration() ? "" : "error running tempo: ";
             System.err.println(prefix + e.getMessage());
@@ -37,12 +51,13 @@ final class Server {
         }
         Runtime.getRuntime()
                 .addShutdownHook(
-                        Thread.ofPlatform().name("shutdown").unstarted(() -> stop(process)));
+                        Thread.ofPlatform().name("shutdown").unstarted(() -> stop(process, companion)));
         StopSignals.areSuccess();
         process.started();
         // A collector of JSON logs reads standard output too, and expects no plain lines.
         boolean json = loaded.config().server().logFormat() == LogFormat.JSON;
         process.addresses().forEach(json ? log::info : System.out::println);
+        companion.started(process);
         process.failure().join();
         return 1;
     }
@@ -63,10 +78,12 @@ final class Server {
         }
     }
 
-    private static void stop(TempoProcess process) {
+    private static void stop(TempoProcess process, Companion companion) {
         Optional<String> failure = Optional.ofNullable(process.failure().getNow(null));
         log.info("stopping");
+        companion.stopping();
         process.close();
+        companion.stopped();
         log.info("stopped");
         failure.ifPresent(reason -> System.err.println("error running tempo: " + reason));
     }

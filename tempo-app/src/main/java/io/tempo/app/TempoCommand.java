@@ -58,7 +58,10 @@ final class TempoCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         List<String> arguments = new ArrayList<>(spec.commandLine().getUnmatchedArguments());
-        if (!arguments.isEmpty() && !arguments.getFirst().startsWith("-")) {
+        boolean demo = !arguments.isEmpty() && arguments.getFirst().equals(Demo.COMMAND);
+        if (demo) {
+            arguments.removeFirst();
+        } else if (!arguments.isEmpty() && !arguments.getFirst().startsWith("-")) {
             return Help.answer(spec.commandLine(), arguments);
         }
         String target = targetOption.getValue();
@@ -83,7 +86,13 @@ final class TempoCommand implements Callable<Integer> {
             }
             case HEALTH -> HealthProbe.ask(loaded.healthUrl());
             case VERIFY -> verify(loaded);
-            case RUN -> run(loaded);
+            case RUN -> {
+                Logging.configure(loaded.config().server());
+                warn(loaded.warnings());
+                yield demo
+                        ? Demo.run(loaded.config(), arguments)
+                        : Server.run(loaded, Server.Companion.NONE);
+            }
         };
     }
 
@@ -102,11 +111,5 @@ final class TempoCommand implements Callable<Integer> {
             System.err.println(e.getMessage());
             return e.exitCode();
         }
-    }
-
-    private static int run(LoadedConfig loaded) {
-        Logging.configure(loaded.config().server());
-        warn(loaded.warnings());
-        return Server.run(loaded);
     }
 }

@@ -98,7 +98,7 @@ record JvmOptions(List<String> given, List<String> inherited) {
 
     /** Whether these arguments of the application start a server. */
     static boolean isServer(List<String> arguments) {
-        return (arguments.isEmpty() || arguments.get(0).startsWith("-")) && !isBrief(arguments);
+        return (arguments.isEmpty() || arguments.get(0).matches("-.*|demo")) && !isBrief(arguments);
     }
 
     /** Whether the process waits for others or ends soon, so that compiling well does not pay. */

@@ -1,6 +1,7 @@
 package io.tempo.livestore;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.files.FileTrees;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.DirectoryLock;
 import io.tempo.core.storage.LocalObjectStore;
@@ -9,11 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -93,39 +90,13 @@ public final class SectionStores implements AutoCloseable {
     /** As {@link #start}, but sweeps only when it is told to. */
     synchronized void open() throws IOException {
         directoryLock = DirectoryLock.take("live_store.wal.path", lockedDirectory);
-        delete(context.settings().walPath());
+        FileTrees.delete(context.settings().walPath());
         blocks =
                 new LocalBlocks(
                         context.settings(),
                         context.policy(),
                         objects,
                         new ColumnCache(COLUMN_CACHE_BYTES));
-    }
-
-    private static void delete(Path directory) throws IOException {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        Files.walkFileTree(
-                directory,
-                new SimpleFileVisitor<>() {
-                    @Override
-                    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-                            throws IOException {
-                        Files.delete(file);
-                        return FileVisitResult.CONTINUE;
-                    }
-
-                    @Override
-                    public FileVisitResult postVisitDirectory(Path folder, IOException failure)
-                            throws IOException {
-                        if (failure != null) {
-                            throw failure;
-                        }
-                        Files.delete(folder);
-                        return FileVisitResult.CONTINUE;
-                    }
-                });
     }
 
     /** A store with nothing in it, for a partition. */

@@ -1,11 +1,10 @@
 package io.tempo.app.export;
 
+import io.tempo.core.files.FileTrees;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.List;
-import java.util.stream.Stream;
 
 /** A folder that is gone when this is closed, or when the process is told to end. */
 record TemporaryFolder(Path path, Thread atExit) implements AutoCloseable {
@@ -18,18 +17,10 @@ record TemporaryFolder(Path path, Thread atExit) implements AutoCloseable {
     }
 
     private static void delete(Path folder) {
-        List<Path> inside;
-        try (Stream<Path> all = Files.walk(folder)) {
-            inside = all.sorted(Comparator.reverseOrder()).toList();
-        } catch (IOException gone) {
-            return;
-        }
-        for (Path path : inside) {
-            try {
-                Files.deleteIfExists(path);
-            } catch (IOException left) {
-                // The system cleans its folder for temporary files itself.
-            }
+        try {
+            FileTrees.delete(folder);
+        } catch (IOException left) {
+            // The system cleans its folder for temporary files itself.
         }
     }
 

@@ -1,5 +1,7 @@
 package io.tempo.core.storage;
 
+import io.tempo.core.files.FileTrees;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,7 +71,7 @@ final class ScratchDirectory {
         try {
             // Closed first: Windows cannot delete a directory with an open file.
             lockFile.close();
-            deleteRecursively(own);
+            FileTrees.delete(own);
             OWN.remove(own);
             Files.deleteIfExists(parent);
         } catch (IOException e) {
@@ -82,7 +84,7 @@ final class ScratchDirectory {
         try (DirectoryStream<Path> children = Files.newDirectoryStream(parent)) {
             for (Path child : children) {
                 if (isAbandoned(child)) {
-                    deleteRecursively(child);
+                    FileTrees.delete(child);
                 }
             }
         } catch (NoSuchFileException none) {
@@ -118,16 +120,5 @@ final class ScratchDirectory {
         } catch (IOException e) {
             return false;
         }
-    }
-
-    static void deleteRecursively(Path directory) throws IOException {
-        if (Files.isDirectory(directory)) {
-            try (DirectoryStream<Path> children = Files.newDirectoryStream(directory)) {
-                for (Path child : children) {
-                    deleteRecursively(child);
-                }
-            }
-        }
-        Files.deleteIfExists(directory);
     }
 }

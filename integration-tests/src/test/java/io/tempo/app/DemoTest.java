@@ -1,0 +1,48 @@
+package io.tempo.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.testing.Eventually;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+class DemoTest {
+
+    @Test
+    void sendsTheShopUntilItIsStoppedAndLeavesNoData(@TempDir Path folder) throws Exception {
+        Path temporary = Files.createDirectory(folder.resolve("tmp"));
+        try (ChildTempo demo =
+                ChildTempo.start(
+                        folder,
+                        flags ->
+                                MainProcess.command("demo", flags[0])
+                                        .options("-Djava.io.tmpdir=" + temporary))) {
+            for (String query :
+                    List.of(
+                            "{ span.url.query = \"qty=0\" } >> { event.exception.message =~"
+                                    + " \".*constraint violation.*\" }",
+                            "{ event.exception.type = \"java.net.http.HttpTimeoutException\" }",
+                            "{ span.url.path = \"/stock/7\" } > { span.db.system.name != nil &&"
+                                    + " duration > 300ms }",
+                            "{ span.gen_ai.usage.input_tokens > 0 }")) {
+                Eventually.passes(
+                        query + " is found",
+                        () -> assertThat(demo.client().search(query).path("traces")).isNotEmpty());
+            }
+            long now = System.currentTimeMillis() / 1000;
+            String fromNow = "/api/search?start=%d&end=%d".formatted(now, now + 3600);
+            Eventually.passes(
+                    "new traces arrive",
+                    () -> assertThat(demo.client().json(fromNow).path("traces")).isNotEmpty());
+
+            assertThat(demo.terminate()).isZero();
+        }
+        assertThat(temporary).isDirectoryNotContaining("glob:**/tempo-demo*");
+        assertThat(folder.resolve("blocks")).doesNotExist();
+    }
+}

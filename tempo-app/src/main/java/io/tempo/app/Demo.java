@@ -1,0 +1,85 @@
+package io.tempo.app;
+
+import io.tempo.app.demo.DemoTraffic;
+import io.tempo.app.process.TempoProcess;
+import io.tempo.core.config.Config;
+import io.tempo.core.config.StorageBackend;
+import io.tempo.core.config.Target;
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.files.FileFailure;
+import io.tempo.core.files.FileTrees;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** {@code tempo demo}: the server on a temporary folder, with the traffic of an example shop. */
+final class Demo implements Server.Companion {
+
+    static final String COMMAND = "demo";
+
+    private final Path folder;
+    private volatile DemoTraffic traffic;
+
+    private Demo(Path folder) {
+        this.folder = folder;
+    }
+
+    /**
+     * Runs until the process is told to end; returns the exit code.
+     *
+     * @param config loaded from {@code flags}, the server's flags
+     */
+    static int run(Config config, List<String> flags) {
+        if (config.target() != Target.ALL
+                || config.multitenancyEnabled()
+                || config.storage().trace().backend() != StorageBackend.LOCAL
+                || config.distributor()
+                        .receivers()
+                        .otlpHttp()
+                        .filter(http -> http.tls().isEmpty())
+                        .isEmpty()) {
+            System.err.println(
+                    "tempo demo needs -target=all, one tenant, local storage and OTLP/HTTP without"
+                            + " TLS; leave out -config.file to get these");
+            return 2;
+        }
+        Demo demo;
+        try {
+            demo = new Demo(Files.createTempDirectory("tempo-demo"));
+        } catch (IOException e) {
+            System.err.println("cannot create a temporary folder: " + FileFailure.describe(e));
+            return 1;
+        }
+        List<String> arguments = new ArrayList<>(flags);
+        arguments.add("-storage.trace.local.path=" + demo.folder.resolve("blocks"));
+        arguments.add("-live-store.wal.path=" + demo.folder.resolve("live-store"));
+        return Server.run(ConfigLoader.load(arguments), demo);
+    }
+
+    @Override
+    public void started(TempoProcess process) {
+        traffic = new DemoTraffic(process.otlpHttpPort());
+        System.out.println(
+                "An example shop is sending traces. Ctrl+C stops the demo and deletes all its"
+                        + " data.");
+    }
+
+    @Override
+    public void stopping() {
+        if (traffic != null) {
+            traffic.close();
+        }
+    }
+
+    @Override
+    public void stopped() {
+        try {
+            FileTrees.delete(folder);
+        } catch (IOException e) {
+            System.err.println("cannot delete the demo's data: " + FileFailure.describe(e));
+        }
+    }
+}

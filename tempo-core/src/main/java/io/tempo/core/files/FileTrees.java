@@ -1,0 +1,25 @@
+package io.tempo.core.files;
+
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+
+/** Operations on a folder with all that is below it. */
+public final class FileTrees {
+
+    private FileTrees() {}
+
+    /** Deletes a file or folder, if it exists. Symbolic links are deleted, not followed. */
+    public static void delete(Path path) throws IOException {
+        if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+            try (DirectoryStream<Path> children = Files.newDirectoryStream(path)) {
+                for (Path child : children) {
+                    delete(child);
+                }
+            }
+        }
+        Files.deleteIfExists(path);
+    }
+}
