@@ -12,7 +12,7 @@ import java.util.logging.Logger;
 /** Sends log records to standard error, a line each, as logfmt or JSON. */
 final class Logging {
 
-    /** Keeps the loggers whose level was set: the log manager holds them weakly. */
+    /** Strong references: the log manager holds loggers weakly, and would lose their levels. */
     private static final Logger ARMERIA = Logger.getLogger("com.linecorp.armeria");
 
     private static final Logger NETTY = Logger.getLogger("io.netty");
@@ -45,14 +45,20 @@ final class Logging {
         Logger root = Logger.getLogger("");
         root.setLevel(level);
         root.addHandler(handler);
+        if (level == Level.FINE) {
+            KAFKA.setLevel(null);
+            KAFKA_CONNECTIONS.setLevel(null);
+        }
+    }
+
+    /** Silences the libraries' routine messages, for commands as well as for servers. */
+    static void quietLibraries() {
         // At "info" these libraries log only their own internals.
         ARMERIA.setLevel(Level.WARNING);
         NETTY.setLevel(Level.WARNING);
-        if (level != Level.FINE) {
-            KAFKA.setLevel(Level.WARNING);
-            // Components say once that Kafka is away; its clients say it twice a second.
-            KAFKA_CONNECTIONS.setLevel(Level.SEVERE);
-        }
+        KAFKA.setLevel(Level.WARNING);
+        // Components log a Kafka outage once; its clients would log it twice a second.
+        KAFKA_CONNECTIONS.setLevel(Level.SEVERE);
         // At "debug" they show headers, and with them signatures and session tokens.
         AWS_SDK.setLevel(Level.WARNING);
         APACHE_HTTP.setLevel(Level.WARNING);

@@ -28,8 +28,7 @@ public final class Main {
 
     /** Sets the properties that libraries and the JVM read on first use. */
     private static void setUp() {
-        // Before the first logger: the standard manager stops logging as soon as the process is
-        // told to end.
+        // Before the first logger. The standard manager stops logging when the shutdown begins.
         System.setProperty("java.util.logging.manager", LastingLogManager.class.getName());
         // The jar has no native Brotli. Told where to look, its loader leaves no empty folder behind.
         System.setProperty("brotli4j.library.path", "none");
@@ -38,6 +37,7 @@ public final class Main {
         // Events for recordings of memory, which would start the JVM's flight recorder with each process.
         System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
         forgetNamesSoon();
+        Logging.quietLibraries();
     }
 
     /**

@@ -19,21 +19,11 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.concurrent.CompletionException;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 
 /** OTLP over gRPC on one HTTP/2 connection. */
 final class GrpcConnection implements LoadGenerator.Connection {
 
     private static final int PREFIX = 5;
-
-    /** Kept, since the log manager holds loggers weakly. */
-    private static final Logger ARMERIA = Logger.getLogger("com.linecorp.armeria");
-
-    static {
-        // What it says at "info" is about itself.
-        ARMERIA.setLevel(Level.WARNING);
-    }
 
     private final ClientFactory factory = ClientFactory.builder().build();
     private final WebClient client;
