@@ -1,6 +1,6 @@
 # Read by scripts that start a Kafka broker.
 
-# Writes what a broker needs that is alone, its own controller, and runs in the folder.
+# Writes the files for a single broker that is its own controller and runs in the folder.
 kafka_files() { # FOLDER HOST PORT: the next port is the controller's
     mkdir "$1/data"
     printf 'version=1\ncluster.id=alone\nnode.id=1\ndirectory.id=AAAAAAAAAAAAAAAAAAAB1Q\n' > "$1/data/meta.properties"

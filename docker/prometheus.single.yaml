@@ -1,4 +1,4 @@
-# What Prometheus scrapes in compose.yaml: the process, and the metrics that it makes of traces.
+# The scrape targets of compose.yaml: the process, and the metrics that it makes of traces.
 global:
   scrape_interval: 15s
 scrape_configs:

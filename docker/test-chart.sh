@@ -32,7 +32,7 @@ chart_kafka() { # A broker of the libraries that the tests use
     await kafka '' bash -c '< /dev/tcp/kafka/9092'
 }
 
-# What the chart writes into the pods: user, capabilities, file systems, folders, arguments. The
+# The chart's pod settings: user, capabilities, file systems, folders, arguments. The
 # addresses are extra arguments, as its extraArgs take them.
 chart_pod() { # NAME TARGET MEMORY
     local address

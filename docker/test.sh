@@ -87,7 +87,7 @@ checkout_copy() { # Copies the checkout, with changes that are not committed, fo
         | (umask 077 && tar -x --no-same-permissions --no-same-owner -C "$work/checkout")
 }
 
-# --- A container and what is asked of it ---
+# --- Starting and checking a container ---
 
 # Limits that root may set everywhere, also in a container of its own. Health is asked for below:
 # Podman's timers need systemd.
@@ -199,4 +199,4 @@ base_images
 checks_build
 checks_server
 checks_chart
-step "all is well"
+step "all checks passed"

@@ -25,8 +25,8 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
 /**
- * Checks Java files that are new since a commit: their format, and what Error Prone says. Run by
- * {@code pom.xml} in the project's folder, once the modules have been compiled.
+ * Checks Java files that are new since a commit: their format, and Error Prone. Run by {@code
+ * pom.xml} in the project's folder, once the modules have been compiled.
  */
 final class NewFiles {
 
@@ -55,7 +55,7 @@ final class NewFiles {
         boolean clean = runErrorProne(files) && formatted;
         System.out.printf(
                 "%d new files checked: %s%n",
-                files.size(), clean ? "all is well" : "mend what is listed above");
+                files.size(), clean ? "no findings" : "fix the findings above");
         System.exit(clean ? 0 : 1);
     }
 

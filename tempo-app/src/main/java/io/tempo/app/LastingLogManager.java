@@ -2,7 +2,7 @@ package io.tempo.app;
 
 import java.util.logging.LogManager;
 
-/** Keeps its handlers while the process ends, so that the shutdown is logged. */
+/** Keeps its handlers while the process ends, so that what happens then is logged, too. */
 public final class LastingLogManager extends LogManager {
 
     /** Nothing: called by a shutdown hook of the standard manager. */
@@ -11,7 +11,7 @@ public final class LastingLogManager extends LogManager {
         // See the class comment.
     }
 
-    /** The standard {@link #reset}. */
+    /** What {@link #reset} does elsewhere. */
     void removeHandlers() {
         super.reset();
     }

@@ -13,7 +13,7 @@ import java.util.Optional;
 /** Starts a target, or runs a command. */
 public final class Main {
 
-    /** The values in the JDK's own file of security properties. */
+    /** What the JVM's own file of security properties says. */
     private static final Map<String, String> JVM_DEFAULTS =
             Map.of("networkaddress.cache.negative.ttl", "10");
 
@@ -26,9 +26,10 @@ public final class Main {
         System.exit(commandLineFor(args).execute(args));
     }
 
-    /** Sets the properties that libraries and the JVM read on first use. */
+    /** Sets what libraries and the JVM read when they are first used. */
     private static void setUp() {
-        // Before the first logger. The standard manager stops logging when the shutdown begins.
+        // Before the first logger: the standard manager stops logging as soon as the process is
+        // told to end.
         System.setProperty("java.util.logging.manager", LastingLogManager.class.getName());
         // The jar has no native Brotli. Told where to look, its loader leaves no empty folder behind.
         System.setProperty("brotli4j.library.path", "none");
@@ -41,13 +42,14 @@ public final class Main {
     }
 
     /**
-     * The JVM caches DNS results for half a minute. Queriers resolve the query-frontends' name
-     * repeatedly and must see changes sooner; other clients keep their connections.
+     * The JVM keeps the addresses of a name for half a minute. Who looks them up again and again,
+     * as queriers do to find query-frontends, wants to see what has changed; all else keeps its
+     * connections.
      */
     static void forgetNamesSoon() {
         for (String key :
                 List.of("networkaddress.cache.ttl", "networkaddress.cache.negative.ttl")) {
-            // An operator's own security properties take precedence.
+            // Unless the operator has said something, with a security properties file.
             String set = Security.getProperty(key);
             if (set == null || set.equals(JVM_DEFAULTS.get(key))) {
                 Security.setProperty(key, "1");
@@ -60,7 +62,7 @@ public final class Main {
         return commandLine(TempoCommand.COMMANDS);
     }
 
-    /** The command line with only the command that the arguments name, which starts faster. */
+    /** The same with only those that the arguments can mean: reading their options takes long. */
     static CommandLine commandLineFor(String... arguments) {
         if (Arrays.stream(arguments).allMatch(argument -> argument.startsWith("-"))) {
             return commandLine(List.of());
@@ -78,7 +80,8 @@ public final class Main {
     }
 
     /**
-     * Reports a usage error in one line with exit code 2, and a failed command with exit code 1.
+     * The command line. What is wrong with one is said in one line, and the exit code is 2; so is
+     * why a command failed, with exit code 1.
      */
     private static CommandLine commandLine(List<Class<?>> commands) {
         CommandLine tempo =
@@ -118,7 +121,7 @@ public final class Main {
     }
 
     /**
-     * Exits when the launcher is killed, so that no orphan keeps the ports and the data folder.
+     * Ends this process if the launcher that started it is killed: nobody would be left to stop it.
      */
     private static void endWithLauncher() {
         String pid = System.getProperty("tempo.launcher.pid");

@@ -20,9 +20,9 @@ final class StopSignals {
     private StopSignals() {}
 
     /**
-     * From now on. Uses {@code sun.misc.Signal}, for which Java has no replacement yet (JEP 260),
-     * by reflection, since the compiler warns of it and lets nobody suppress that. Without it the
-     * exit codes stay as they are.
+     * Installs the handlers. {@code sun.misc.Signal} has no replacement yet (JEP 260), and is
+     * called by reflection because the compiler's warning about it cannot be suppressed. Without
+     * that class the exit codes stay the JVM's.
      */
     static void areSuccess() {
         try {
@@ -41,7 +41,10 @@ final class StopSignals {
                         .invoke(null, signal.getConstructor(String.class).newInstance(name), exit);
             }
         } catch (ReflectiveOperationException e) {
-            log.debug("the exit code after a signal stays the JVM's", e);
+            log.debug(
+                    "signal handlers are unavailable; a stop will exit with 128 + the signal's"
+                        + " number",
+                    e);
         }
     }
 }

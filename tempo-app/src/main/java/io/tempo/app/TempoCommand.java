@@ -43,7 +43,7 @@ final class TempoCommand implements Callable<Integer> {
             OptionSpec.builder("-target", "--target")
                     .type(String.class)
                     .paramLabel("<target>")
-                    .description("what to run (default: all)")
+                    .description("the component to run (default: all)")
                     .build();
     private final CommandSpec spec =
             CommandSpec.wrapWithoutInspection(this).name("tempo").addOption(targetOption);
