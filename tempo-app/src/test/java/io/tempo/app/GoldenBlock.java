@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** A block that the reference wrote, as a file of its bucket. */
-final class GoldenBlock {
+public final class GoldenBlock {
 
     private GoldenBlock() {}
 
@@ -20,7 +20,7 @@ final class GoldenBlock {
      * @param format {@code vParquet4} or {@code vParquet5}
      * @return its meta
      */
-    static JsonNode put(Path folder, String format) throws IOException {
+    public static JsonNode put(Path folder, String format) throws IOException {
         JsonNode meta = Golden.parse(new String(Golden.object(format + "/meta.json")));
         Path block =
                 folder.resolve("blocks")

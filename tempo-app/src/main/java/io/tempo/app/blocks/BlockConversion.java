@@ -19,8 +19,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Writes blocks anew. A block that is replaced stays readable, marked as compacted, until its
- * storage's retention deletes it; and it is replaced only by one that was read back.
+ * Rewrites blocks. A block is replaced only after the new one was verified. It stays readable, marked as compacted, until retention deletes it.
  */
 final class BlockConversion {
 
@@ -33,9 +32,9 @@ final class BlockConversion {
     private final List<DedicatedColumn> columns;
 
     /**
-     * @param config says how large row groups and bloom filters are
-     * @param version of the new blocks; null to keep what a block has
-     * @param columns of the new blocks; null to keep what a block has
+     * @param config the sizes of row groups and bloom filters
+     * @param version of the new blocks; null to keep each block's own
+     * @param columns of the new blocks; null to keep each block's own
      */
     BlockConversion(
             BlockStore store,
@@ -55,38 +54,44 @@ final class BlockConversion {
         return written;
     }
 
-    /** Writes a block to its own storage, and lets the new one take its place. */
+    /** Rewrites a block within its store, replacing the original. */
     BlockMeta replace(StoredBlock block) throws IOException, CommandFailedException {
         if (block.compacted()) {
-            throw new CommandFailedException(block + " has been replaced by other blocks already");
+            throw new CommandFailedException(block + " is already compacted");
         }
         if (store.has(block.tenant(), block.id(), BlockStore.NO_COMPACT_FLAG)) {
             throw new CommandFailedException(
-                    "%s is still being written, as its object %s says: try again later"
+                    "%s is still being written, it has a %s: try again later"
                             .formatted(block, BlockStore.NO_COMPACT_FLAG));
         }
         BlockMeta written = write(block, store);
         try {
             List<String> damage = BlockCheck.run(written, store.source(written));
             if (!damage.isEmpty()) {
-                throw new IOException("what was written is damaged: " + damage.getFirst());
+                throw new IOException("the new block is damaged: " + damage.getFirst());
             }
-            // Whoever has replaced the block meanwhile has also taken its traces.
+            // A concurrent compaction has already copied the block's traces.
             if (!store.has(block.tenant(), block.id(), BlockStore.META)) {
                 throw new NoSuchObjectException(block + "/" + BlockStore.META);
             }
-            store.publish(written);
-            store.markCompacted(block.tenant(), block.id());
         } catch (IOException e) {
             store.delete(block.tenant(), written.blockId());
             throw new CommandFailedException(
-                    "%s stays as it is: %s"
+                    "%s was not replaced: %s"
                             .formatted(
                                     block,
                                     e instanceof NoSuchObjectException
-                                            ? "somebody else has replaced or deleted it"
+                                            ? "another process compacted or deleted it"
                                             : e.getMessage()),
                     e);
+        }
+        // From here on the new block is never deleted: a server may already rely on it, even if a
+        // request seems to fail.
+        store.publish(written);
+        try {
+            store.markCompacted(block.tenant(), block.id());
+        } catch (NoSuchObjectException e) {
+            // A backend-scheduler has seen the new block and marked the old one.
         }
         return written;
     }
