@@ -151,7 +151,7 @@ class BlocksCommandTest {
         Outcome several = blocks("inspect", "ca");
         assertThat(several.code()).isOne();
         assertThat(several.err())
-                .contains("ca may be any of 2 blocks", "other-tenant/" + NEWER)
+                .contains("ca matches 2 blocks", "other-tenant/" + NEWER)
                 .hasLineCount(1);
         assertThat(blocks("inspect", "ca", "--tenant", "single-tenant").code()).isZero();
     }
@@ -229,7 +229,7 @@ class BlocksCommandTest {
 
         Outcome again = blocks("convert", "--replace", OLDER);
         assertThat(again.code()).isOne();
-        assertThat(again.err()).contains("replaced by other blocks already").hasLineCount(1);
+        assertThat(again.err()).contains("is already compacted").hasLineCount(1);
     }
 
     @Test

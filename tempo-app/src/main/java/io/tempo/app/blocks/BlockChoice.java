@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/** Which blocks of a storage. */
+/** Options that select blocks of a store. */
 final class BlockChoice {
 
     private static final int ID_LENGTH = 36;
@@ -39,7 +39,7 @@ final class BlockChoice {
         for (TenantId owner : tenants(storage)) {
             BlockStore.BlockIds ids = storage.blocks().list(owner);
             for (UUID id : ids.live()) {
-                // One that is being marked is among both.
+                // A block that is being marked as compacted is in both sets.
                 if (!ids.compacted().containsKey(id)) {
                     blocks.add(new StoredBlock(owner, id, false));
                 }
@@ -63,10 +63,10 @@ final class BlockChoice {
     }
 
     /**
-     * The blocks of these names: ids, unique beginnings of ids, or keys of objects as errors name
+     * The blocks of these names: ids, unique id prefixes, or keys of objects as errors name
      * them.
      *
-     * @throws CommandFailedException if a name is not that of one block
+     * @throws CommandFailedException if a name matches no block or several
      */
     List<StoredBlock> named(Storage storage, List<String> names)
             throws IOException, CommandFailedException {
@@ -80,7 +80,7 @@ final class BlockChoice {
             }
             if (found.size() > 1) {
                 throw new CommandFailedException(
-                        "%s may be any of %d blocks: %s"
+                        "%s matches %d blocks: %s"
                                 .formatted(
                                         Cells.clean(name),
                                         found.size(),

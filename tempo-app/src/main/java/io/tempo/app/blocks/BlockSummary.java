@@ -13,17 +13,17 @@ import java.io.IOException;
 import java.time.ZoneId;
 
 /**
- * What is known of a block without reading its traces.
+ * The metadata and span count of a block, read without its traces.
  *
  * @param spans -1 if the footer of its file cannot be read
  */
 record BlockSummary(BlockMeta meta, boolean compacted, long spans) {
 
-    /** Every span has one; there is one outside the spans, too, for the trace. */
+    /** Has one value per span. The dot excludes the trace's own column of this name. */
     private static final String SPAN_COLUMN = ".StartTimeUnixNano";
 
     /**
-     * Reads it.
+     * Reads the meta and the footer of a block.
      *
      * @throws IOException if the meta cannot be read
      */
@@ -57,17 +57,17 @@ record BlockSummary(BlockMeta meta, boolean compacted, long spans) {
         return json;
     }
 
-    /** When its data begins. */
+    /** The start of its time range. */
     String start(ZoneId zone) {
         return hasTimes() ? Times.seconds(meta.startNanos(), zone) : "-";
     }
 
-    /** When its data ends. */
+    /** The end of its time range. */
     String end(ZoneId zone) {
         return hasTimes() ? Times.seconds(meta.endNanos(), zone) : "-";
     }
 
-    /** How long its data goes on. */
+    /** The length of its time range. */
     String range() {
         return hasTimes() ? Quantity.duration(meta.endNanos() - meta.startNanos()) : "-";
     }

@@ -5,11 +5,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code tempo blocks}: its parts are commands of their own. */
+/** {@code tempo blocks}: the parent of its subcommands. */
 @Command(
         name = "blocks",
         mixinStandardHelpOptions = true,
-        description = "Shows the blocks of object storage and works on them; needs no server.",
+        description = "Lists, inspects, verifies and converts stored blocks; needs no server.",
         subcommands = {
             ListCommand.class,
             InspectCommand.class,
@@ -24,6 +24,6 @@ public final class BlocksCommand implements Runnable {
     public void run() {
         throw new ParameterException(
                 spec.commandLine(),
-                "what to do is missing: " + String.join(", ", spec.subcommands().keySet()));
+                "missing subcommand, expected one of: " + String.join(", ", spec.subcommands().keySet()));
     }
 }

@@ -37,8 +37,8 @@ import java.util.Set;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Writes blocks anew, in another version or with other dedicated columns.",
-            "The blocks stay as they are unless --replace is given."
+            "Rewrites blocks in another version or with other dedicated columns.",
+            "The original blocks are kept unless --replace is given."
         })
 final class ConvertCommand extends StorageCommand {
 
@@ -47,7 +47,7 @@ final class ConvertCommand extends StorageCommand {
     @Parameters(
             arity = "1..*",
             paramLabel = "BLOCK",
-            description = "ids of blocks, or their beginnings")
+            description = "block ids or id prefixes")
     private List<String> names;
 
     @ArgGroup(multiplicity = "1")
@@ -103,7 +103,7 @@ final class ConvertCommand extends StorageCommand {
         }
         if (!destination.replace && storage.isIn(destination.folder)) {
             throw wrong(
-                    "--to names the folder that the blocks are in, where their traces would be"
+                    "--to names the folder that the blocks are in, which would store their traces"
                             + " twice: use --replace");
         }
         List<StoredBlock> blocks = choice.named(storage, names);
@@ -150,7 +150,7 @@ final class ConvertCommand extends StorageCommand {
         }
     }
 
-    /** Says what of the wanted columns is impossible. */
+    /** Rejects invalid columns, and warns of those that the version cannot have. */
     private void checkColumns() {
         try {
             DedicatedColumns.validate(columns);

@@ -11,8 +11,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Reads dedicated columns, separated by commas: each an attribute as TraceQL writes it, and after a
- * colon what is special about it, {@code span.server.port:int}.
+ * Reads dedicated columns, separated by commas: each an attribute as TraceQL writes it, with an optional type or option after a colon: {@code span.server.port:int}.
  */
 final class DedicatedColumnsConverter implements ITypeConverter<List<DedicatedColumn>> {
 
@@ -54,7 +53,7 @@ final class DedicatedColumnsConverter implements ITypeConverter<List<DedicatedCo
                         options);
             }
         } catch (IllegalArgumentException wrong) {
-            // Said below.
+            // Reported below.
         }
         throw new TypeConversionException(
                 "expected an attribute such as span.http.route, resource.cloud.region or"

@@ -29,12 +29,12 @@ import java.util.stream.Collectors;
         name = "inspect",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Shows what a block says of itself, and what takes how much space in it.")
+        description = "Shows a block's metadata and the sizes of its row groups and columns.")
 final class InspectCommand extends StorageCommand {
 
     @Parameters(
             paramLabel = "BLOCK",
-            description = "the block's id, or so much of its beginning that it is the only one")
+            description = "the block's id, or a unique prefix of it")
     private String name;
 
     @Mixin private BlockChoice choice;

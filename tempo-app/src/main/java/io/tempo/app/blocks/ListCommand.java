@@ -31,7 +31,7 @@ final class ListCommand extends StorageCommand {
 
     @Mixin private BlockChoice choice;
 
-    @Option(names = "--json", description = "print what the blocks' metas say as JSON")
+    @Option(names = "--json", description = "print the blocks' metadata as JSON")
     private boolean json;
 
     @Override

@@ -19,14 +19,13 @@ import java.util.List;
 /**
  * An object storage that a command works on.
  *
- * @param blocks what is in it
- * @param config how a server uses it
+ * @param blocks its blocks
+ * @param config its configuration
  */
 public record Storage(BlockStore blocks, StorageConfig.Trace config) implements AutoCloseable {
 
     /**
-     * What the metas of a tenant's live blocks say. A block that another one replaces is not among
-     * them, marked or not: what was redacted may still be in it.
+     * The metas of a tenant's live blocks. Replaced blocks are excluded, marked or not, because they may still contain redacted traces.
      *
      * @throws IOException naming the block whose meta cannot be read
      */

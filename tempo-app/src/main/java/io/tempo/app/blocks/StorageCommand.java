@@ -20,7 +20,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 
-/** What the parts of {@code tempo blocks} share: they open a storage and say what they found. */
+/** Base of the subcommands of {@code tempo blocks}: opens the store and reports failures. */
 abstract class StorageCommand implements Callable<Integer> {
 
     @Spec private CommandSpec spec;
@@ -28,11 +28,11 @@ abstract class StorageCommand implements Callable<Integer> {
     @Mixin private DisplayOptions display;
 
     /**
-     * Does the work.
+     * Runs the subcommand.
      *
      * @return the exit code
      * @throws IOException if the storage cannot be used
-     * @throws CommandFailedException if it does not have what was asked for
+     * @throws CommandFailedException if a requested block does not exist
      */
     abstract int run(Storage opened, Terminal terminal, PrintWriter out)
             throws IOException, CommandFailedException;
@@ -50,17 +50,17 @@ abstract class StorageCommand implements Callable<Integer> {
         }
     }
 
-    /** One line beside the answer. */
+    /** Prints a warning to standard error. */
     final void warn(String message) {
         spec.commandLine().getErr().println("warning: " + Cells.clean(message));
     }
 
-    /** The command line is wrong. */
+    /** A usage error. */
     final ParameterException wrong(String message) {
         return new ParameterException(spec.commandLine(), message);
     }
 
-    /** The JSON of an answer, for an output that may know ASCII only. */
+    /** The JSON of an answer, escaped if the terminal supports only ASCII. */
     static String json(JsonNode answer, Terminal terminal) {
         JsonMapper mapper =
                 JsonMapper.builder()

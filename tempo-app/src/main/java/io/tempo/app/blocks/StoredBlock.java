@@ -16,7 +16,7 @@ import java.util.UUID;
 record StoredBlock(TenantId tenant, UUID id, boolean compacted) {
 
     /**
-     * What its meta says.
+     * Reads its metadata.
      *
      * @throws IOException naming the object, if it cannot be read or is damaged
      */
@@ -25,7 +25,7 @@ record StoredBlock(TenantId tenant, UUID id, boolean compacted) {
             try {
                 return store.meta(tenant, id);
             } catch (NoSuchObjectException replacedMeanwhile) {
-                // Its traces stay for a while.
+                // It was compacted since the listing.
             }
         }
         return store.compactedMeta(tenant, id);

@@ -30,15 +30,15 @@ import java.util.List;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Reads blocks to the last value and names what is damaged.",
-            "The exit code is 1 if something is."
+            "Reads blocks completely and reports damage.",
+            "The exit code is 1 if a block is damaged."
         })
 final class VerifyCommand extends StorageCommand {
 
     @Parameters(
             arity = "0..*",
             paramLabel = "BLOCK",
-            description = "ids of blocks, or their beginnings (default: all live blocks)")
+            description = "block ids or id prefixes (default: all live blocks)")
     private List<String> names = new ArrayList<>();
 
     @Mixin private BlockChoice choice;

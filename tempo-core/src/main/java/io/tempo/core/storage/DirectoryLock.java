@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Keeps two processes from using the same directory. Given up when the process ends. */
+/** Keeps two processes from using the same directory. Released when the process ends. */
 public final class DirectoryLock implements AutoCloseable {
 
     private final ProcessLocks.Held lock;
@@ -19,7 +19,7 @@ public final class DirectoryLock implements AutoCloseable {
      * Takes the lock of a directory, which is made if it is missing.
      *
      * @param key the configuration's key for the directory, for errors
-     * @throws IOException naming the directory, if another has it or it cannot be used
+     * @throws IOException naming the directory, if another process holds the lock or it cannot be used
      */
     public static DirectoryLock take(String key, Path directory) throws IOException {
         Optional<ProcessLocks.Held> lock;

@@ -15,20 +15,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Locks on files, between processes and between the threads of this one. Files are created where
- * they are missing and never deleted: a lock on a deleted file would keep nobody out.
+ * they are missing and never deleted: a lock on a deleted file would exclude no other process.
  */
 final class FileLocks {
 
     /**
      * One permit for each file. Without them a second channel on a locked file would, when it is
-     * closed, give up the lock of the first one (POSIX).
+     * closed, release the lock of the first one (POSIX).
      */
     private static final Map<Path, Semaphore> PERMITS = new ConcurrentHashMap<>();
 
     private FileLocks() {}
 
     /**
-     * Takes a lock if nobody has it.
+     * Takes a lock if it is free.
      *
      * @param file absolute, without symbolic links
      */
@@ -57,7 +57,7 @@ final class FileLocks {
         return PERMITS.computeIfAbsent(file, f -> new Semaphore(1));
     }
 
-    /** Gives the permit back, now or with the lock. */
+    /** Releases the permit on failure, otherwise together with the lock. */
     private static Optional<ProcessLocks.Held> locked(Path file, Semaphore permit, boolean waits)
             throws IOException {
         FileChannel channel = null;
@@ -97,7 +97,7 @@ final class FileLocks {
                 try {
                     channel.close();
                 } catch (IOException e) {
-                    // The lock is gone with the descriptor, whatever else went wrong.
+                    // Closing releases the lock even if it fails.
                 } finally {
                     permit.release();
                 }

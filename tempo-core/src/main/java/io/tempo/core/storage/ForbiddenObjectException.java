@@ -2,7 +2,7 @@ package io.tempo.core.storage;
 
 import java.io.IOException;
 
-/** There is such an object, and this process may not read it, or lacks the key to it. */
+/** This process lacks the permission or the encryption key for an object. */
 public final class ForbiddenObjectException extends IOException {
 
     private static final long serialVersionUID = 1L;

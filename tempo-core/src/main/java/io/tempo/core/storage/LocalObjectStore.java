@@ -409,7 +409,7 @@ public final class LocalObjectStore implements ObjectStore {
         @Override
         public void commit() throws IOException {
             if (done) {
-                throw new IOException("object is finished already: " + target);
+                throw new IOException("object is already committed or closed: " + target);
             }
             done = true;
             try {

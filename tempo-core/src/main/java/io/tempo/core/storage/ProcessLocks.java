@@ -3,13 +3,13 @@ package io.tempo.core.storage;
 import java.io.IOException;
 import java.util.Optional;
 
-/** Locks that end with the process that has them, however it ends. Thread-safe. */
+/** Locks that are released when their process ends, also by a crash. Thread-safe. */
 public interface ProcessLocks {
 
-    /** A lock that this process has. */
+    /** A lock that this process holds. */
     interface Held extends AutoCloseable {
 
-        /** Gives the lock back; does nothing the second time. */
+        /** Releases the lock; does nothing the second time. */
         @Override
         void close();
     }
@@ -17,8 +17,8 @@ public interface ProcessLocks {
     /**
      * Takes a lock without waiting.
      *
-     * @param name a key, of which there need not be an object
-     * @return empty if another process, or another part of this one, has the lock
+     * @param name a valid object key; the object need not exist
+     * @return empty if another process, or another part of this one, holds the lock
      */
     Optional<Held> tryLock(String name) throws IOException;
 }

@@ -75,7 +75,7 @@ final class ScratchDirectory {
             OWN.remove(own);
             Files.deleteIfExists(parent);
         } catch (IOException e) {
-            LOG.debug("left behind: {}", own, e);
+            LOG.debug("cannot delete {}", own, e);
         }
         own = null;
     }

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Ends pools of threads whose tasks use files or object storage. */
+/** Waits for the termination of thread pools that use files or object storage. */
 public final class ThreadPools {
 
     private static final Duration MOST = Duration.ofSeconds(5);
@@ -18,12 +18,12 @@ public final class ThreadPools {
      * thread is interrupted.
      *
      * @param log is warned if a task still runs then
-     * @param task what the warning calls it: "a poll of the block list"
+     * @param task its name in the warning: "a poll of the block list"
      */
     public static void awaitEnd(ExecutorService pool, Logger log, String task) {
         try {
             if (!pool.awaitTermination(MOST.toSeconds(), TimeUnit.SECONDS)) {
-                log.warn("{} still runs after {} s", task, MOST.toSeconds());
+                log.warn("{} is still running after {} s", task, MOST.toSeconds());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

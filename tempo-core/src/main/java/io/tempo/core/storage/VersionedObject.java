@@ -1,8 +1,8 @@
 package io.tempo.core.storage;
 
 /**
- * The content of an object, and which version of it this is.
+ * The content of an object with its version.
  *
- * @param version opaque; another one after each change of the content
+ * @param version opaque; changes whenever the content does
  */
 public record VersionedObject(byte[] content, String version) {}

@@ -107,7 +107,7 @@ public final class BlockListPoller implements AutoCloseable {
                     delay.toMillis(),
                     TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException closed) {
-            LOG.debug("the block list is not polled any more", closed);
+            LOG.debug("block list polling has stopped", closed);
         }
     }
 
@@ -129,10 +129,10 @@ public final class BlockListPoller implements AutoCloseable {
             poll();
         } catch (IOException | RuntimeException | Error e) {
             if (closed) {
-                LOG.debug("a poll of the block list was given up", e);
+                LOG.debug("a poll of the block list was cancelled", e);
                 return;
             }
-            LOG.error("polling the block list failed, the old list stays: {}", e.getMessage(), e);
+            LOG.error("polling the block list failed, keeping the previous list: {}", e.getMessage(), e);
         }
     }
 
@@ -175,7 +175,7 @@ public final class BlockListPoller implements AutoCloseable {
         boolean allFailed = results.isEmpty() && !failed.isEmpty();
         if (allFailed || failed.size() > settings.tolerateTenantFailures()) {
             throw new IOException(
-                    "%d of %d tenants could not be polled, at most %d may fail, and never all"
+                    "%d of %d tenants could not be polled, at most %d may fail and one must succeed"
                             .formatted(
                                     failed.size(),
                                     tenants.size(),
@@ -212,7 +212,7 @@ public final class BlockListPoller implements AutoCloseable {
                 metrics.pollError(tenant);
                 if (attempt >= settings.tolerateConsecutiveErrors()) {
                     LOG.error(
-                            "polling tenant {} failed, its old list of blocks stays: {}",
+                            "polling tenant {} failed, keeping its previous block list: {}",
                             tenant,
                             e.getMessage(),
                             e);

@@ -230,7 +230,7 @@ public final class BlockStore implements AutoCloseable {
         }
         if (!meta.blockId().equals(block) || !meta.tenantId().equals(tenant.value())) {
             throw new DamagedBlockException(
-                    key + " is that of block " + meta.tenantId() + "/" + meta.blockId());
+                    key + " belongs to block " + meta.tenantId() + "/" + meta.blockId());
         }
         return meta;
     }

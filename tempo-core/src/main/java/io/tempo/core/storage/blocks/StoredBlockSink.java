@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.UUID;
 
-/** Puts the objects of a block into an object store. */
+/** Writes the objects of a block to an object store. */
 final class StoredBlockSink implements BlockSink {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredBlockSink.class);
@@ -54,7 +54,7 @@ final class StoredBlockSink implements BlockSink {
         try {
             last.giveUp();
         } catch (IOException e) {
-            LOG.warn("what was written of block {} is left behind: {}", block, e.getMessage());
+            LOG.warn("deleting the files of unfinished block {} failed: {}", block, e.getMessage());
         }
     }
 }

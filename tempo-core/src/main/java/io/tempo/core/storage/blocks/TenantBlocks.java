@@ -53,20 +53,19 @@ public final class TenantBlocks {
     }
 
     /**
-     * Blocks that live ones have replaced and that are still to be marked as compacted. Outside of
-     * the moment in which that is done, somebody was stopped before it.
+     * Blocks that live ones replace but that are not marked as compacted yet. They stay in this state if a compaction was interrupted.
      */
     public List<BlockMeta> unmarked() {
         return unmarked;
     }
 
-    /** Blocks that others have replaced, or that are no more wanted. */
+    /** Blocks marked as compacted, by compaction or by retention. */
     public List<CompactedBlock> compacted() {
         return compacted;
     }
 
     /**
-     * Whether what was in a block is in a live one, or was left out of it on purpose. The block may
+     * Whether a block's content is in a live block, or was dropped from it on purpose. The block may
      * have been deleted long ago.
      */
     public boolean isReplaced(UUID block) {
@@ -77,7 +76,7 @@ public final class TenantBlocks {
         return live.isEmpty() && unmarked.isEmpty() && compacted.isEmpty();
     }
 
-    /** Ids of all blocks that are there, live or not. */
+    /** Ids of all existing blocks, live or not. */
     public Set<UUID> ids() {
         Set<UUID> ids = new HashSet<>();
         live.forEach(meta -> ids.add(meta.blockId()));

@@ -159,7 +159,7 @@ final class TenantPoll {
             try {
                 deleteLeftovers(tenant, found.createdAt());
             } catch (IOException e) {
-                LOG.warn("not all is deleted of empty tenant {}: {}", tenant, e.getMessage());
+                LOG.warn("deleting the objects of empty tenant {} failed: {}", tenant, e.getMessage());
             }
         }
     }
@@ -263,7 +263,7 @@ final class TenantPoll {
             store.objects().delete(object.key());
         }
         if (!left.isEmpty()) {
-            LOG.info("deleted {} objects left of the empty tenant {}", left.size(), tenant);
+            LOG.info("deleted {} remaining objects of empty tenant {}", left.size(), tenant);
         }
     }
 }

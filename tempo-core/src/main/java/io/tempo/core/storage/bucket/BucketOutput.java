@@ -121,7 +121,7 @@ final class BucketOutput extends ObjectOutput {
 
     private void checkOpen() throws IOException {
         if (over) {
-            throw new IOException("nothing more can be written to " + key);
+            throw new IOException("the output of " + key + " is committed, closed or has failed");
         }
     }
 

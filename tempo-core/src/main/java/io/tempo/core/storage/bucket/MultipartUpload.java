@@ -60,14 +60,14 @@ final class MultipartUpload implements AutoCloseable {
         if (completed) {
             return;
         }
-        // A request is not made on a thread that is interrupted; this one has to be.
+        // Requests fail on an interrupted thread, and this one must be sent.
         boolean interrupted = Thread.interrupted();
         try {
             client.write("abort writing", key, Bucket.READ_LIMIT, (_, _) -> upload.abort());
         } catch (UploadGoneException e) {
             LOG.debug("the upload of {} had already ended", key);
         } catch (IOException e) {
-            LOG.warn("parts of an unfinished upload stay in the bucket: {}", e.getMessage());
+            LOG.warn("aborting an upload failed, its parts stay in the bucket: {}", e.getMessage());
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();

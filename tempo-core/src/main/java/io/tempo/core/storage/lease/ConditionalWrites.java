@@ -15,21 +15,18 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Replaces objects of one store on the condition that nobody else has: by the store's own
- * conditional writes, or, where it has none, by looking before and after.
+ * Compare-and-swap on objects: by the store's conditional writes or, if it has none, by reading before and after the write.
  *
- * @param areAtomic whether the store itself keeps the condition. Otherwise two writers may both
- *     succeed, the later one last, if neither waits until the other would have been seen
+ * @param areAtomic whether the store itself enforces the condition. Otherwise two concurrent writers may both succeed, and the later write wins
  */
 record ConditionalWrites(ObjectStore store, boolean areAtomic) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ConditionalWrites.class);
 
     /**
-     * Finds out what a store does with conditions, since some servers refuse and others overlook
-     * them.
+     * Tests whether a store enforces conditions: some servers refuse them, others ignore them.
      *
-     * @param key objects beside that one are written and deleted again
+     * @param key a trial object next to this key is written and deleted
      */
     static ConditionalWrites probe(ObjectStore store, String key) throws IOException {
         String trial = key + ".trial-" + UUID.randomUUID();
@@ -39,25 +36,25 @@ record ConditionalWrites(ObjectStore store, boolean areAtomic) {
         } catch (PreconditionFailedException e) {
             problem = "it refused a write whose condition was met";
         } catch (UnsupportedConditionException e) {
-            store.put(trial, new byte[1]); // fails if it was something else that was refused
+            store.put(trial, new byte[1]); // fails if the refusal had another cause
             problem = e.getMessage();
         } finally {
             try {
                 store.delete(trial);
             } catch (IOException e) {
-                LOG.warn("{} may be deleted, which failed: {}", trial, e.getMessage());
+                LOG.warn("deleting the trial object {} failed: {}", trial, e.getMessage());
             }
         }
         if (problem != null) {
             LOG.warn(
-                    "the object store has no conditional writes: {}. It takes longer until one of"
-                            + " several processes takes over",
+                    "the object store has no conditional writes: {}. Failover between"
+                            + " processes will take longer",
                     problem);
         }
         return new ConditionalWrites(store, problem == null);
     }
 
-    /** What is wrong with the conditional writes of a store; null if nothing is. */
+    /** The defect of a store's conditional writes; null if they work. */
     private static String problem(ObjectStore store, String trial) throws IOException {
         String first = store.putIfAbsent(trial, new byte[] {1});
         try {
@@ -81,7 +78,7 @@ record ConditionalWrites(ObjectStore store, boolean areAtomic) {
      * @param content unlike any that the object had before
      * @param version that is replaced; null for none
      * @return the new version
-     * @throws PreconditionFailedException if somebody else has written the object
+     * @throws PreconditionFailedException if another writer has changed the object
      */
     String replace(String key, byte[] content, String version) throws IOException {
         if (areAtomic) {

@@ -17,17 +17,14 @@ import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 
 /**
- * The right to do what one process at a time may do, and to say so in a {@link SharedState}. It
+ * An exclusive right of one process, recorded in a {@link SharedState}. It
  * ends when it is closed or lost. A lost lease never comes back, but another one can be acquired.
  *
  * <p>{@linkplain #renew Renew} it every {@link #RENEWAL}, best on a thread that does nothing else
- * for long. A holder that was late, because it was stopped or the machine slept, goes on if nobody
- * has taken over.
+ * for long. A holder that was late, because it was stopped or the machine slept, continues unless another process has taken over.
  *
  * <p>A process can be stopped between any two instructions and go on after another one has taken
- * over. So {@linkplain #update write down} first what is to be done: that fails if somebody else
- * has taken over, whatever the clocks say. Then do it in steps that do no harm if the next holder,
- * who finds them in the state, does them, too; and {@linkplain #check check} the lease before each.
+ * over. So {@linkplain #update write down} the planned work first: that fails after a takeover, regardless of clocks. Then work in idempotent steps, which the next holder may repeat; and {@linkplain #check check} the lease before each.
  *
  * <p>Thread-safe.
  */
@@ -40,7 +37,7 @@ public final class Lease implements AutoCloseable {
 
     /**
      * How long after the last renewal a holder need not ask whether it still has the lease. Others
-     * wait longer ({@link SharedState#SILENCE}), so that it has time to end what it is doing.
+     * wait longer ({@link SharedState#SILENCE}), so that it has time to finish its current step.
      */
     static final Duration CERTAINTY = Duration.ofSeconds(40);
 
@@ -54,8 +51,7 @@ public final class Lease implements AutoCloseable {
     private volatile String lost; // why; null until then
 
     /**
-     * The clocks of a machine. Neither is to be trusted alone: somebody may set the one, and the
-     * other may stand still while the machine sleeps.
+     * The clocks of a machine. Neither is to be trusted alone: the wall clock can be set, and the monotonic one may stand still while the machine sleeps.
      */
     record Clocks(Clock wall, LongSupplier nanoTime) {
 
@@ -74,7 +70,7 @@ public final class Lease implements AutoCloseable {
     record Moment(Instant wall, long nanoTime) {}
 
     /**
-     * A lease that nobody has yet: it begins with {@link #begin}.
+     * A lease that is not held before {@link #begin}.
      *
      * @param lock null in a bucket
      */
@@ -103,8 +99,8 @@ public final class Lease implements AutoCloseable {
      * Changes the state, on the condition that this process has the lease.
      *
      * @param change is given the newest state. It may be called several times, so it changes
-     *     nothing else, and leaves what it does not know
-     * @throws LeaseLostException if somebody else has taken over; nothing is changed then
+     *     nothing else, and keeps unknown fields
+     * @throws LeaseLostException if another process has taken over; nothing is changed then
      * @throws IOException if the store has failed. The state may have been changed or not; the next
      *     renewal tells
      */
@@ -115,7 +111,7 @@ public final class Lease implements AutoCloseable {
     /**
      * Keeps the lease.
      *
-     * @throws LeaseLostException if somebody else has taken over
+     * @throws LeaseLostException if another process has taken over
      * @throws IOException if the store cannot be asked; the lease may still be this process'
      */
     public synchronized void renew() throws IOException {
@@ -146,10 +142,10 @@ public final class Lease implements AutoCloseable {
     }
 
     /**
-     * Does nothing if this process may do what only the holder may. Asks the store if the last
+     * Verifies that this process holds the lease. Asks the store if the last
      * renewal was too long ago.
      *
-     * @throws LeaseLostException if somebody else has taken over
+     * @throws LeaseLostException if another process has taken over
      * @throws IOException if the store had to be asked and could not
      */
     public void check() throws IOException {
@@ -171,7 +167,7 @@ public final class Lease implements AutoCloseable {
 
     private void write(UnaryOperator<StoredState> change) throws IOException {
         if (!writes.areAtomic() && isStale()) {
-            // Writing now could undo what the next holder has written.
+            // Writing now could overwrite a write of the next holder.
             lose("it was not renewed for " + CERTAINTY.toSeconds() + " s");
         }
         for (int attempt = 1; ; attempt++) {
@@ -192,7 +188,7 @@ public final class Lease implements AutoCloseable {
         }
     }
 
-    /** Reads what others have changed, or an earlier write of which no answer came. */
+    /** Reads other processes' changes, or an own write whose response was lost. */
     private void read() throws IOException {
         SharedState.Found now = shared.read();
         if (now.content().leaseId().equals(id)) {
@@ -201,7 +197,7 @@ public final class Lease implements AutoCloseable {
             lose(
                     now.content().isHeld()
                             ? now.content().holder() + " has taken over"
-                            : "somebody else has changed or deleted the object");
+                            : "another process changed or deleted the object");
         }
     }
 
@@ -215,20 +211,20 @@ public final class Lease implements AutoCloseable {
         }
     }
 
-    /** Gives the lease back, so that the next holder need not wait; the state stays. */
+    /** Releases the lease, so that the next holder need not wait; the state stays. */
     @Override
     public synchronized void close() {
         if (lost != null) {
             return;
         }
-        // A request is not made on a thread that is interrupted; this one has to be.
+        // Requests fail on an interrupted thread, and this one must be sent.
         boolean interrupted = Thread.interrupted();
         try {
             write(StoredState::free);
         } catch (IOException e) {
-            LOG.warn("the lease of {} was not given back: {}", shared.key(), e.getMessage());
+            LOG.warn("releasing the lease of {} failed: {}", shared.key(), e.getMessage());
         } finally {
-            lose("it was given back");
+            lose("it was released");
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }

@@ -2,7 +2,7 @@ package io.tempo.core.storage.lease;
 
 import java.io.IOException;
 
-/** This process does not have a {@link Lease} any more. */
+/** This process no longer holds a {@link Lease}. */
 public final class LeaseLostException extends IOException {
 
     private static final long serialVersionUID = 1L;

@@ -22,14 +22,10 @@ import java.util.function.LongSupplier;
 
 /**
  * A small JSON object in an object store that several processes read and change, and a {@link
- * Lease} that one of them has. Each change is written on the condition that nobody else has changed
- * the object, so none is lost.
+ * Lease} that one of them holds. Each change is a conditional write, so none is lost.
  *
- * <p>In a folder a lock on a file keeps others from taking the lease, and lets the next one in as
- * soon as its holder has ended, however it did. In a bucket the holder renews its lease again and
- * again, and others take over once they have seen no renewal for {@link #SILENCE}: each measures
- * time by itself, and no clocks are compared. Where a bucket has no conditional writes, whoever
- * takes over waits as long again to see whether others did the same.
+ * <p>In a folder a lock on a file keeps others from taking the lease, and is released as soon as its holder ends, also by a crash. In a bucket the holder renews its lease periodically, and others take over once they have seen no renewal for {@link #SILENCE}: each measures
+ * time by itself, and no clocks are compared. Where a bucket has no conditional writes, a new holder waits as long again to detect a concurrent takeover.
  *
  * <p>Thread-safe.
  */
@@ -38,7 +34,7 @@ public final class SharedState {
     /** How long a holder may be silent before others take over. */
     static final Duration SILENCE = Duration.ofSeconds(60);
 
-    /** How often a change is tried that meets others. */
+    /** Attempts of a change that conflicts with other writers. */
     static final int ATTEMPTS = 20;
 
     private final ObjectStore store;
@@ -46,7 +42,7 @@ public final class SharedState {
     private final String holder;
     private final Lease.Clocks clocks;
 
-    /** Null until it has been found out. */
+    /** Null until the store has been probed. */
     private ConditionalWrites writes;
 
     private JsonNode seenLease = MissingNode.getInstance();
@@ -55,7 +51,7 @@ public final class SharedState {
     /** The last one that was acquired here; null if there was none. */
     private Lease lease;
 
-    /** One that others may have taken, too, at the same time; null if there is none. */
+    /** A lease that another process may have taken concurrently; null if there is none. */
     private Lease settling;
 
     private long settlesSince;
@@ -69,8 +65,8 @@ public final class SharedState {
     record Found(StoredState content, String version) {}
 
     /**
-     * @param key of an object that nobody writes otherwise
-     * @param holder names this process to people
+     * @param key of an object that is written only through this class
+     * @param holder the name of this process in logs and status pages
      * @param clock of this machine
      */
     public SharedState(ObjectStore store, String key, String holder, Clock clock) {
@@ -107,7 +103,7 @@ public final class SharedState {
         }
     }
 
-    /** Who has the lease, as the object says, or had it until it ended without giving it back. */
+    /** The holder that the object names, which may have ended without releasing the lease. */
     public Optional<String> currentHolder() throws IOException {
         StoredState now = read().content();
         return now.isHeld() ? Optional.of(now.holder()) : Optional.empty();
@@ -119,7 +115,7 @@ public final class SharedState {
     }
 
     /**
-     * Changes the state, whoever has the lease; the holder sees it with its next renewal.
+     * Changes the state without holding the lease; the holder sees it with its next renewal.
      *
      * @param change as in {@link Lease#update}
      * @throws UnsupportedConditionException if the store has no conditional writes: there only the
@@ -130,8 +126,8 @@ public final class SharedState {
         ConditionalWrites conditional = writes();
         if (!conditional.areAtomic()) {
             throw new UnsupportedConditionException(
-                    "the object store has no conditional writes, so that only the process that"
-                            + " has the lease of "
+                    "the object store has no conditional writes, so only the process that"
+                            + " holds the lease of "
                             + key
                             + " can change it: "
                             + currentHolder().orElse("none at the moment"));
@@ -161,7 +157,7 @@ public final class SharedState {
     }
 
     /**
-     * Takes the lease if nobody has it. Does not wait: call it again every {@link Lease#RENEWAL}.
+     * Takes the lease if it is free. Does not wait: call it again every {@link Lease#RENEWAL}.
      *
      * @return empty while another process has it or may have it
      * @throws IllegalStateException if it was acquired here and is still held
@@ -170,9 +166,9 @@ public final class SharedState {
     public synchronized Optional<Lease> tryAcquire() throws IOException {
         if (lease != null) {
             if (lease.isHeld()) {
-                throw new IllegalStateException("this process has the lease of " + key);
+                throw new IllegalStateException("this process already holds the lease of " + key);
             }
-            lease.lose("it is being acquired anew");
+            lease.lose("it is being acquired again");
         }
         Optional<ProcessLocks> locks = store.locks();
         Optional<Lease> acquired = locks.isPresent() ? acquireByLock(locks.get()) : acquireByTime();
@@ -218,7 +214,7 @@ public final class SharedState {
         try {
             settling.renew();
         } catch (LeaseLostException e) {
-            settling = null; // somebody else was later, and has it
+            settling = null; // a later writer holds it
             return Optional.empty();
         }
         if (clocks.nanoTime().getAsLong() - settlesSince < SILENCE.toNanos()) {
@@ -231,7 +227,7 @@ public final class SharedState {
 
     /** Whether another process has the lease, as far as this one can know. */
     private boolean mayBeHeld(StoredState found) {
-        // One of this process that was renewed too late is nobody's.
+        // An own lease that was renewed too late is free.
         if (!found.isHeld() || found.leaseId().equals(leaseId)) {
             return false;
         }
@@ -243,7 +239,7 @@ public final class SharedState {
         return now - seenSince < SILENCE.toNanos();
     }
 
-    /** Empty if somebody else was faster. */
+    /** Empty if another process was faster. */
     private Optional<Lease> take(Found found, ProcessLocks.Held lock) throws IOException {
         leaseId = UUID.randomUUID().toString();
         Lease next = new Lease(this, writes(), leaseId, clocks, lock, found);

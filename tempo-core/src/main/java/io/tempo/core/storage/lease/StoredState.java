@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 
 /**
  * A {@link SharedState} as it is stored: {@code {"lease": {"id": …, "holder": …, "renewed": …,
- * "renewals": …}, "state": {…}}}, without {@code lease} while nobody has it. Fields of later
+ * "renewals": …}, "state": {…}}}, without {@code lease} while it is free. Fields of later
  * versions stay.
  *
  * @param document is never changed
@@ -26,11 +26,11 @@ record StoredState(ObjectNode document) {
     private static final String LEASE = "lease";
     private static final String STATE = "state";
 
-    /** What there is before the first write. */
+    /** The state before the first write. */
     static final StoredState NONE = new StoredState(JsonNodeFactory.instance.objectNode());
 
     /**
-     * Reads what was stored.
+     * Parses a stored object.
      *
      * @param key names the object in errors
      */
@@ -45,7 +45,7 @@ record StoredState(ObjectNode document) {
             problem = JsonProblem.of(e).toString();
         }
         throw new IOException(
-                key + " is damaged: " + problem + ". Repair it, or delete it to begin anew");
+                key + " is damaged: " + problem + ". Repair it, or delete it to reset the state");
     }
 
     byte[] bytes() {
@@ -56,7 +56,7 @@ record StoredState(ObjectNode document) {
         }
     }
 
-    /** Who has the lease and when it was renewed; equal as long as it is not. Missing if free. */
+    /** The holder and its last renewal; changes with each renewal. Missing if the lease is free. */
     JsonNode lease() {
         return document.path(LEASE);
     }
@@ -65,12 +65,12 @@ record StoredState(ObjectNode document) {
         return !leaseId().isEmpty();
     }
 
-    /** Another one each time that somebody takes the lease; "" while nobody has it. */
+    /** Changes with each acquisition; "" while it is free. */
     String leaseId() {
         return lease().path("id").asText("");
     }
 
-    /** For people to read. */
+    /** The holder's name, for messages. */
     String holder() {
         return lease().path("holder").asText("");
     }
@@ -94,7 +94,7 @@ record StoredState(ObjectNode document) {
     /**
      * This with a lease that is renewed, or taken.
      *
-     * @param renewed by the holder's clock, for people to read
+     * @param renewed by the holder's clock, for information only
      */
     StoredState heldBy(String id, String holder, Instant renewed) {
         long renewals = lease().path("renewals").asLong();
@@ -107,7 +107,7 @@ record StoredState(ObjectNode document) {
         return new StoredState(next);
     }
 
-    /** This with a lease that nobody has. */
+    /** This with a free lease. */
     StoredState free() {
         ObjectNode next = document.deepCopy();
         next.remove(LEASE);

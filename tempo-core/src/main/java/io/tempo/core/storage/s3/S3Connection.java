@@ -115,7 +115,7 @@ final class S3Connection {
         }
         if (config.accessKey().isEmpty() || !config.secretKey().isSet()) {
             throw new IOException(
-                    "storage.trace.s3: access_key and secret_key belong together, and only "
+                    "storage.trace.s3: access_key and secret_key must both be set, but only "
                             + (config.secretKey().isSet() ? "secret_key" : "access_key")
                             + " is set");
         }

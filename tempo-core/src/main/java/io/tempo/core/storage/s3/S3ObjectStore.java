@@ -31,7 +31,7 @@ public final class S3ObjectStore extends BucketStore {
     private static final int PARALLEL_PARTS = 4;
 
     /**
-     * What nobody configures.
+     * Settings that only tests change.
      *
      * @param parts how objects are cut that are written in parts
      * @param largestCopy bytes of the largest object that the server copies at once

@@ -19,9 +19,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds out which region a server wants requests to be signed for. Servers other than Amazon's have
- * regions of their own, such as {@code garage}, and refuse requests for others. Listens to the
- * answers of one client, since the SDK keeps only a part of them. Thread-safe.
+ * Discovers the region that a server expects in signatures. Servers other than Amazon's have
+ * regions of their own, such as {@code garage}, and refuse requests for others. Inspects the responses of one client, since the SDK keeps only a part of them. Thread-safe.
  */
 final class S3Regions implements ExecutionInterceptor {
 
@@ -32,7 +31,7 @@ final class S3Regions implements ExecutionInterceptor {
     /** As in {@code the region 'us-east-1' is wrong; expecting 'nl-ams'}. */
     private static final Pattern MESSAGE = Pattern.compile("expecting '([^']+)'");
 
-    /** As the last refusal named it that did; null if none has. */
+    /** The region that an error response named last; null if none did. */
     private volatile String element;
 
     @Override
@@ -50,13 +49,12 @@ final class S3Regions implements ExecutionInterceptor {
             }
             return Optional.of(new ByteArrayInputStream(bytes));
         } catch (IOException e) {
-            throw RetryableException.create("the answer was cut short: " + e.getMessage(), e);
+            throw RetryableException.create("the response was cut short: " + e.getMessage(), e);
         }
     }
 
     /**
-     * The region of a bucket, after a request has been refused: as the refusal names it, or as the
-     * server says when it is asked.
+     * The region of a bucket, after a request has been refused: as the refusal names it, or as HeadBucket or GetBucketLocation return it.
      *
      * @return empty if the region was not wrong, as far as can be told
      */

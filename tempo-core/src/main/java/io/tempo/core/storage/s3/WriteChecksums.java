@@ -15,7 +15,7 @@ import java.io.UncheckedIOException;
 
 /**
  * Adds {@code Content-MD5} to writes where the bucket demands a checksum, as buckets with object
- * lock do; every server knows this one. It costs time, so that the first refusal turns it on.
+ * lock do; all servers support this checksum. It costs CPU, so only the first refusal turns it on.
  * Thread-safe.
  */
 final class WriteChecksums {
@@ -31,13 +31,13 @@ final class WriteChecksums {
         /**
          * Sends it.
          *
-         * @param md5 of the body, in Base64; null to say nothing of it
+         * @param md5 of the body, in Base64; null to send none
          */
         T send(String md5);
     }
 
     /**
-     * Sends a request, once more with a checksum if it was refused for want of one.
+     * Sends a request, once more with a checksum if it was refused for a missing one.
      *
      * @param body is read once more for its checksum
      */
@@ -49,14 +49,14 @@ final class WriteChecksums {
                 if (!isDemand(e)) {
                     throw e;
                 }
-                LOG.info("the bucket demands checksums: {}", e.awsErrorDetails().errorMessage());
+                LOG.info("the bucket requires checksums: {}", e.awsErrorDetails().errorMessage());
                 demanded = true;
             }
         }
         return write.send(md5(body));
     }
 
-    /** Whether a request was refused since it had no checksum, and not since that was wrong. */
+    /** Whether a request was refused for a missing checksum rather than a wrong one. */
     private static boolean isDemand(AwsServiceException e) {
         AwsErrorDetails details = e.awsErrorDetails();
         if (e.statusCode() != 400 || details == null) {
