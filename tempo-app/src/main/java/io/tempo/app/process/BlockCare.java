@@ -8,6 +8,7 @@ import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.backend.worker.BackendWorker;
 import io.tempo.backend.worker.BlockRewriter;
 import io.tempo.backend.worker.OthersLoad;
+import io.tempo.core.config.Target;
 import io.tempo.core.config.schema.HostName;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
@@ -50,7 +51,10 @@ final class BlockCare {
         new RedactionApi(scheduler.redactions())
                 .register(shell.http(), shell.config().httpApiPrefix());
         shell.grpc(new RedactionService(scheduler.redactions(), blocks)::register);
-        return shell.serving("backend-scheduler", scheduler);
+        // A single process stays ready without compaction: it must go on accepting spans.
+        return shell.config().target() == Target.ALL
+                ? shell.serving("backend-scheduler", scheduler)
+                : shell.serving("backend-scheduler", scheduler, scheduler::leaseProblem);
     }
 
     /**

@@ -197,6 +197,13 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     // ---- the lease ----
 
+    /** Why the last attempt to take or renew the lease failed; empty if it did not. */
+    public Optional<String> leaseProblem() {
+        return Optional.of(problem)
+                .filter(reason -> !reason.isEmpty())
+                .map(reason -> "the backend-scheduler cannot use its lease: " + reason);
+    }
+
     void keepLease() {
         ActiveScheduler now = active;
         try {
