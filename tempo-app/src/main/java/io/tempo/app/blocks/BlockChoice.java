@@ -63,8 +63,7 @@ final class BlockChoice {
     }
 
     /**
-     * The blocks of these names: ids, unique id prefixes, or keys of objects as errors name
-     * them.
+     * The blocks of these names: ids, unique id prefixes, or keys of objects as errors name them.
      *
      * @throws CommandFailedException if a name matches no block or several
      */

@@ -19,7 +19,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Rewrites blocks. A block is replaced only after the new one was verified. It stays readable, marked as compacted, until retention deletes it.
+ * Rewrites blocks. A block is replaced only after the new one was verified. It stays readable,
+ * marked as compacted, until retention deletes it.
  */
 final class BlockConversion {
 

@@ -24,6 +24,7 @@ public final class BlocksCommand implements Runnable {
     public void run() {
         throw new ParameterException(
                 spec.commandLine(),
-                "missing subcommand, expected one of: " + String.join(", ", spec.subcommands().keySet()));
+                "missing subcommand, expected one of: "
+                        + String.join(", ", spec.subcommands().keySet()));
     }
 }

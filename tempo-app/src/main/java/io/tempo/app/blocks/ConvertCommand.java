@@ -44,10 +44,7 @@ final class ConvertCommand extends StorageCommand {
 
     private static final long CACHE_BYTES = 1 << 24;
 
-    @Parameters(
-            arity = "1..*",
-            paramLabel = "BLOCK",
-            description = "block ids or id prefixes")
+    @Parameters(arity = "1..*", paramLabel = "BLOCK", description = "block ids or id prefixes")
     private List<String> names;
 
     @ArgGroup(multiplicity = "1")

@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Reads dedicated columns, separated by commas: each an attribute as TraceQL writes it, with an optional type or option after a colon: {@code span.server.port:int}.
+ * Reads dedicated columns, separated by commas: each an attribute as TraceQL writes it, with an
+ * optional type or option after a colon: {@code span.server.port:int}.
  */
 final class DedicatedColumnsConverter implements ITypeConverter<List<DedicatedColumn>> {
 

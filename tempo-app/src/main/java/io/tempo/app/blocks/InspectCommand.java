@@ -32,9 +32,7 @@ import java.util.stream.Collectors;
         description = "Shows a block's metadata and the sizes of its row groups and columns.")
 final class InspectCommand extends StorageCommand {
 
-    @Parameters(
-            paramLabel = "BLOCK",
-            description = "the block's id, or a unique prefix of it")
+    @Parameters(paramLabel = "BLOCK", description = "the block's id, or a unique prefix of it")
     private String name;
 
     @Mixin private BlockChoice choice;

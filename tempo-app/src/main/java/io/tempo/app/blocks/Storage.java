@@ -25,7 +25,8 @@ import java.util.List;
 public record Storage(BlockStore blocks, StorageConfig.Trace config) implements AutoCloseable {
 
     /**
-     * The metas of a tenant's live blocks. Replaced blocks are excluded, marked or not, because they may still contain redacted traces.
+     * The metas of a tenant's live blocks. Replaced blocks are excluded, marked or not, because
+     * they may still contain redacted traces.
      *
      * @throws IOException naming the block whose meta cannot be read
      */

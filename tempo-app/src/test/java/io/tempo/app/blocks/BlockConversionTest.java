@@ -33,7 +33,8 @@ class BlockConversionTest {
                     }
                 });
         BlockConfig config = ConfigLoader.defaults().storage().trace().block();
-        try (BlockStore store = new BlockStore(objects, 1 << 20, 1 << 20, new ColumnCache(1 << 20))) {
+        try (BlockStore store =
+                new BlockStore(objects, 1 << 20, 1 << 20, new ColumnCache(1 << 20))) {
             StoredBlock block = new StoredBlock(TenantId.SINGLE_TENANT, old, false);
             assertThatThrownBy(() -> new BlockConversion(store, config, null, null).replace(block))
                     .hasMessageContaining("no response");

@@ -19,7 +19,8 @@ public final class DirectoryLock implements AutoCloseable {
      * Takes the lock of a directory, which is made if it is missing.
      *
      * @param key the configuration's key for the directory, for errors
-     * @throws IOException naming the directory, if another process holds the lock or it cannot be used
+     * @throws IOException naming the directory, if another process holds the lock or it cannot be
+     *     used
      */
     public static DirectoryLock take(String key, Path directory) throws IOException {
         Optional<ProcessLocks.Held> lock;

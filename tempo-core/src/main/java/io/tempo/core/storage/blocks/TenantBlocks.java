@@ -53,7 +53,8 @@ public final class TenantBlocks {
     }
 
     /**
-     * Blocks that live ones replace but that are not marked as compacted yet. They stay in this state if a compaction was interrupted.
+     * Blocks that live ones replace but that are not marked as compacted yet. They stay in this
+     * state if a compaction was interrupted.
      */
     public List<BlockMeta> unmarked() {
         return unmarked;
@@ -65,8 +66,8 @@ public final class TenantBlocks {
     }
 
     /**
-     * Whether a block's content is in a live block, or was dropped from it on purpose. The block may
-     * have been deleted long ago.
+     * Whether a block's content is in a live block, or was dropped from it on purpose. The block
+     * may have been deleted long ago.
      */
     public boolean isReplaced(UUID block) {
         return replaced.contains(block);

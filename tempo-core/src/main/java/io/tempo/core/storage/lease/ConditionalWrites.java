@@ -15,9 +15,11 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Compare-and-swap on objects: by the store's conditional writes or, if it has none, by reading before and after the write.
+ * Compare-and-swap on objects: by the store's conditional writes or, if it has none, by reading
+ * before and after the write.
  *
- * @param areAtomic whether the store itself enforces the condition. Otherwise two concurrent writers may both succeed, and the later write wins
+ * @param areAtomic whether the store itself enforces the condition. Otherwise two concurrent
+ *     writers may both succeed, and the later write wins
  */
 record ConditionalWrites(ObjectStore store, boolean areAtomic) {
 

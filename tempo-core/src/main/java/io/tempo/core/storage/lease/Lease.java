@@ -17,14 +17,17 @@ import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 
 /**
- * An exclusive right of one process, recorded in a {@link SharedState}. It
- * ends when it is closed or lost. A lost lease never comes back, but another one can be acquired.
+ * An exclusive right of one process, recorded in a {@link SharedState}. It ends when it is closed
+ * or lost. A lost lease never comes back, but another one can be acquired.
  *
  * <p>{@linkplain #renew Renew} it every {@link #RENEWAL}, best on a thread that does nothing else
- * for long. A holder that was late, because it was stopped or the machine slept, continues unless another process has taken over.
+ * for long. A holder that was late, because it was stopped or the machine slept, continues unless
+ * another process has taken over.
  *
  * <p>A process can be stopped between any two instructions and go on after another one has taken
- * over. So {@linkplain #update write down} the planned work first: that fails after a takeover, regardless of clocks. Then work in idempotent steps, which the next holder may repeat; and {@linkplain #check check} the lease before each.
+ * over. So {@linkplain #update write down} the planned work first: that fails after a takeover,
+ * regardless of clocks. Then work in idempotent steps, which the next holder may repeat; and
+ * {@linkplain #check check} the lease before each.
  *
  * <p>Thread-safe.
  */
@@ -51,7 +54,8 @@ public final class Lease implements AutoCloseable {
     private volatile String lost; // why; null until then
 
     /**
-     * The clocks of a machine. Neither is to be trusted alone: the wall clock can be set, and the monotonic one may stand still while the machine sleeps.
+     * The clocks of a machine. Neither is to be trusted alone: the wall clock can be set, and the
+     * monotonic one may stand still while the machine sleeps.
      */
     record Clocks(Clock wall, LongSupplier nanoTime) {
 
@@ -142,8 +146,8 @@ public final class Lease implements AutoCloseable {
     }
 
     /**
-     * Verifies that this process holds the lease. Asks the store if the last
-     * renewal was too long ago.
+     * Verifies that this process holds the lease. Asks the store if the last renewal was too long
+     * ago.
      *
      * @throws LeaseLostException if another process has taken over
      * @throws IOException if the store had to be asked and could not

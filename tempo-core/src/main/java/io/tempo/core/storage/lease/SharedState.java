@@ -24,8 +24,11 @@ import java.util.function.LongSupplier;
  * A small JSON object in an object store that several processes read and change, and a {@link
  * Lease} that one of them holds. Each change is a conditional write, so none is lost.
  *
- * <p>In a folder a lock on a file keeps others from taking the lease, and is released as soon as its holder ends, also by a crash. In a bucket the holder renews its lease periodically, and others take over once they have seen no renewal for {@link #SILENCE}: each measures
- * time by itself, and no clocks are compared. Where a bucket has no conditional writes, a new holder waits as long again to detect a concurrent takeover.
+ * <p>In a folder a lock on a file keeps others from taking the lease, and is released as soon as
+ * its holder ends, also by a crash. In a bucket the holder renews its lease periodically, and
+ * others take over once they have seen no renewal for {@link #SILENCE}: each measures time by
+ * itself, and no clocks are compared. Where a bucket has no conditional writes, a new holder waits
+ * as long again to detect a concurrent takeover.
  *
  * <p>Thread-safe.
  */

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 
 /**
  * A {@link SharedState} as it is stored: {@code {"lease": {"id": …, "holder": …, "renewed": …,
- * "renewals": …}, "state": {…}}}, without {@code lease} while it is free. Fields of later
- * versions stay.
+ * "renewals": …}, "state": {…}}}, without {@code lease} while it is free. Fields of later versions
+ * stay.
  *
  * @param document is never changed
  */

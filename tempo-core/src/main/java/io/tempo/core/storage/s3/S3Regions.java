@@ -20,7 +20,8 @@ import java.util.regex.Pattern;
 
 /**
  * Discovers the region that a server expects in signatures. Servers other than Amazon's have
- * regions of their own, such as {@code garage}, and refuse requests for others. Inspects the responses of one client, since the SDK keeps only a part of them. Thread-safe.
+ * regions of their own, such as {@code garage}, and refuse requests for others. Inspects the
+ * responses of one client, since the SDK keeps only a part of them. Thread-safe.
  */
 final class S3Regions implements ExecutionInterceptor {
 
@@ -54,7 +55,8 @@ final class S3Regions implements ExecutionInterceptor {
     }
 
     /**
-     * The region of a bucket, after a request has been refused: as the refusal names it, or as HeadBucket or GetBucketLocation return it.
+     * The region of a bucket, after a request has been refused: as the refusal names it, or as
+     * HeadBucket or GetBucketLocation return it.
      *
      * @return empty if the region was not wrong, as far as can be told
      */
