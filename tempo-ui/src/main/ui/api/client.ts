@@ -1,3 +1,4 @@
+import { awaitSignIn, signInCount } from '../state/signIn';
 import { currentView } from '../state/url';
 
 /** A part of a query: line and column count from one, column and length in code points. */
@@ -46,27 +47,39 @@ export function tenantHeaders(): Record<string, string> {
   return tenant ? { 'X-Scope-OrgID': tenant } : {};
 }
 
-/** Asks; whatever goes wrong, an {@link ApiError} says it in words for people. */
+/**
+ * Sends a request; a failure is an {@link ApiError} with a message for the user. If a sign-in is needed, the request waits for it and is repeated, so
+ * the view stays as it is.
+ */
 export async function ask(address: string, options: RequestInit = {}): Promise<Response> {
-  let response: Response;
+  for (;;) {
+    const count = signInCount();
+    const response = await send(address, { ...options, headers: { ...tenantHeaders(), ...(options.headers as Record<string, string> | undefined) } });
+    if (response.ok) {
+      return response;
+    }
+    const error = await errorOf(response);
+    // The API never redirects; a proxy does, to its login page.
+    if (response.type !== 'opaqueredirect' && (error.status !== 401 || error.wantsTenant)) {
+      throw error;
+    }
+    await awaitSignIn(response.headers.get('www-authenticate')?.includes('realm="tempo"') ? 'server' : 'proxy', count, options.signal);
+  }
+}
+
+/** Sends a request once, and gives the response whatever its status. */
+export async function send(address: string, options: RequestInit = {}): Promise<Response> {
   try {
-    response = await fetch(address, {
-      ...options,
-      headers: { ...tenantHeaders(), ...(options.headers as Record<string, string> | undefined) },
-    });
+    return await fetch(address, { ...options, redirect: 'manual' });
   } catch (failure) {
     if (options.signal?.aborted) {
       throw failure;
     }
     throw new ApiError(0, 'The server does not answer. Is it running, and are you still signed in?');
   }
-  if (!response.ok) {
-    throw await errorOf(response);
-  }
-  return response;
 }
 
-async function errorOf(response: Response): Promise<ApiError> {
+export async function errorOf(response: Response): Promise<ApiError> {
   const text = (await response.text()).trim();
   const type = response.headers.get('content-type') ?? '';
   if (type.includes('problem+json')) {

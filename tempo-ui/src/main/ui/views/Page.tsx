@@ -4,6 +4,7 @@ import { later } from '../parts/later';
 import { traceIdIn } from '../query/conditions';
 import { currentSettings, prefer, useSettings, type Settings } from '../state/settings';
 import { linkTo, show, useView } from '../state/url';
+import { Account } from './Account';
 import { Search } from './Search';
 
 const TraceView = later(() => import('./TraceView').then((view) => view.TraceView));
@@ -72,11 +73,7 @@ export function Page() {
         <form class="open" onSubmit={open}>
           <input name="id" aria-label="Open a trace by its id" placeholder="Trace id" spellcheck={false} autocomplete="off" onInput={(event) => event.currentTarget.setCustomValidity('')} />
         </form>
-        {view.tenant && (
-          <span class="tenant" title="Tenant">
-            {view.tenant}
-          </span>
-        )}
+        <Account />
         <button type="button" class="quiet" title="Time zone" onClick={() => prefer({ zone: settings.zone === 'utc' ? 'local' : 'utc' })}>
           {settings.zone === 'utc' ? 'UTC' : 'Local time'}
         </button>

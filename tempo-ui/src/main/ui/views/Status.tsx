@@ -43,22 +43,23 @@ export function Status() {
   useEffect(() => {
     document.title = 'Status – tempo';
     let ended = false;
+    let timer: number | undefined;
     const look = () =>
       report()
         .then((found) => !ended && (setState(found), setFailure(undefined)))
-        .catch((reason: unknown) => !ended && setFailure(reason));
+        .catch((reason: unknown) => !ended && setFailure(reason))
+        .finally(() => !ended && (timer = setTimeout(() => void look(), AGAIN_MILLIS)));
     void look();
-    const timer = setInterval(() => void look(), AGAIN_MILLIS);
     return () => {
       ended = true;
-      clearInterval(timer);
+      clearTimeout(timer);
     };
   }, []);
   useEffect(() => {
     const path = `status/config${mode === 'all' ? '' : `?mode=${mode}`}`;
     text(path)
       .then((page) => setConfig(page.replace(/^GET .*\n---\n/, '')))
-      .catch(() => setConfig(''));
+      .catch((reason: Error) => setConfig(reason.message));
   }, [mode]);
   return (
     <>

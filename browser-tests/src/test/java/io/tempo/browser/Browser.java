@@ -275,11 +275,14 @@ final class Browser implements AutoCloseable {
      * Nothing went wrong since the last time: no error in the console, which is also where
      * violations of the page's policy are, and no request to anybody but servers of this machine.
      * Whether a query is right, the page asks the server; browsers log the answer "no" as an error.
+     *
+     * @param expected parts of messages that do not count
      */
-    void checkLogs() {
+    void checkLogs(String... expected) {
         assertThat(driver.manage().logs().get(LogType.BROWSER).getAll())
                 .filteredOn(entry -> entry.getLevel().intValue() >= Level.WARNING.intValue())
                 .filteredOn(entry -> !entry.getMessage().contains("start=1&end=2 - Failed to load"))
+                .filteredOn(entry -> Stream.of(expected).noneMatch(entry.getMessage()::contains))
                 .isEmpty();
         for (LogEntry entry : driver.manage().logs().get(LogType.PERFORMANCE)) {
             Matcher request = REQUEST.matcher(entry.getMessage());

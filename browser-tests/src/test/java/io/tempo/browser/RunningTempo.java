@@ -43,17 +43,21 @@ final class RunningTempo implements AutoCloseable {
         return "http://localhost:" + process.httpPort() + path;
     }
 
-    void send(ExportTraceServiceRequest spans) throws IOException, InterruptedException {
-        HttpRequest request =
+    void send(ExportTraceServiceRequest spans, String... headers)
+            throws IOException, InterruptedException {
+        HttpRequest.Builder request =
                 HttpRequest.newBuilder(
                                 URI.create(
                                         "http://localhost:"
                                                 + process.otlpHttpPort()
                                                 + "/v1/traces"))
                         .header("Content-Type", "application/x-protobuf")
-                        .POST(HttpRequest.BodyPublishers.ofByteArray(spans.toByteArray()))
-                        .build();
-        HttpResponse<String> response = client.send(request, HttpResponse.BodyHandlers.ofString());
+                        .POST(HttpRequest.BodyPublishers.ofByteArray(spans.toByteArray()));
+        if (headers.length > 0) {
+            request.headers(headers);
+        }
+        HttpResponse<String> response =
+                client.send(request.build(), HttpResponse.BodyHandlers.ofString());
         if (response.statusCode() != 200) {
             throw new AssertionError(response.statusCode() + ": " + response.body());
         }

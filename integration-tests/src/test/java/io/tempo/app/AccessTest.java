@@ -68,7 +68,7 @@ final class AccessTest {
                     Map.entry("\\w+ /(ui|ui/|ui/x|)|DELETE /ui/session", Access.OPEN),
                     Map.entry("GET /metrics", Access.METRICS),
                     Map.entry("\\w+ /(v1/traces|opentelemetry\\..*)", Access.WRITE),
-                    Map.entry("\\w+ /api/redactions.*", Access.ADMIN),
+                    Map.entry("\\w+ /(api/redactions.*|.*/SubmitRedaction)", Access.ADMIN),
                     Map.entry("\\w+ /api/mcp", Access.MCP),
                     Map.entry(
                             "\\w+ /(api/|ui/|tempopb.StreamingQuerier/|generator/metrics).*",
