@@ -5,6 +5,7 @@ import com.google.protobuf.util.Durations;
 import com.google.rpc.RetryInfo;
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.WebClient;
+import com.linecorp.armeria.client.WebClientBuilder;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaders;
@@ -29,11 +30,12 @@ final class GrpcConnection implements LoadGenerator.Connection {
     private final WebClient client;
 
     GrpcConnection(LoadGenerator.Settings settings) {
-        client =
+        WebClientBuilder builder =
                 WebClient.builder("h2c://" + settings.host() + ":" + settings.port())
                         .factory(factory)
-                        .responseTimeoutMillis(60_000)
-                        .build();
+                        .responseTimeoutMillis(60_000);
+        settings.authorization().ifPresent(value -> builder.addHeader("authorization", value));
+        client = builder.build();
     }
 
     private static RequestHeaders headers(LoadRequest request) {

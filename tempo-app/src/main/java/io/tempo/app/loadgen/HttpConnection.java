@@ -37,7 +37,10 @@ final class HttpConnection implements LoadGenerator.Connection {
                         + settings.host()
                         + ":"
                         + settings.port()
-                        + "\r\nContent-Type: application/x-protobuf\r\n";
+                        + "\r\nContent-Type: application/x-protobuf\r\n"
+                        + settings.authorization()
+                                .map(value -> "Authorization: " + value + "\r\n")
+                                .orElse("");
     }
 
     @Override

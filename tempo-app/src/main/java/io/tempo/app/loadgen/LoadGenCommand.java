@@ -1,11 +1,13 @@
 package io.tempo.app.loadgen;
 
+import io.tempo.app.client.TokenOption;
 import io.tempo.core.load.LoadShape;
 import io.tempo.core.load.RequestSource;
 import io.tempo.core.load.Traffic;
 import io.tempo.core.model.TenantId;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -107,6 +109,8 @@ public final class LoadGenCommand implements Callable<Integer> {
                             + " ${DEFAULT-VALUE})")
     private int tenants;
 
+    @Mixin private TokenOption token;
+
     enum Protocol {
         http,
         grpc
@@ -151,7 +155,8 @@ public final class LoadGenCommand implements Callable<Integer> {
                                 shape,
                                 this::requests,
                                 tenant,
-                                tenants));
+                                tenants,
+                                token.authorization()));
         LoadReport report = generator.run();
         spec.commandLine().getOut().println(report.text());
         return report.failures() == 0 ? 0 : 1;

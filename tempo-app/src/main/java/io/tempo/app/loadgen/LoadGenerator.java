@@ -7,6 +7,7 @@ import io.tempo.core.load.Traffic;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -36,6 +37,7 @@ final class LoadGenerator {
      * @param rate spans a second over all connections; 0 for no limit
      * @param requests makes the source of each thread
      * @param tenant see {@link Traffic#tenant}; null for none
+     * @param authorization the value of that header
      */
     record Settings(
             String host,
@@ -47,7 +49,8 @@ final class LoadGenerator {
             Traffic shape,
             Supplier<RequestSource> requests,
             String tenant,
-            int tenants) {}
+            int tenants,
+            Optional<String> authorization) {}
 
     /**
      * How the server answered: taken, or refused with what it said, and whether to try again after
