@@ -28,9 +28,6 @@ final class Training {
             With it, servers and commands start in half the time. Run it again after an upgrade.\
             """;
 
-    private static final int HTTP_SPANS = 400_000;
-    private static final int GRPC_SPANS = 20_000;
-
     /** Far more than any step takes. */
     private static final long PATIENCE_SECONDS = 300;
 
@@ -136,8 +133,12 @@ final class Training {
                     throw failed("the server did not start");
                 }
             }
-            send("http", ports[1], HTTP_SPANS);
-            send("grpc", ports[2], GRPC_SPANS);
+            // Paths that the training never takes are compiled twice in production.
+            send("http", ports[1], "bulk", 300_000);
+            send("http", ports[1], "fleet", 60_000);
+            send("grpc", ports[2], "fleet", 20_000);
+            send("http", ports[1], "keys", 20_000);
+            send("http", ports[1], "genai", 100);
             queries.ask();
             server.destroy();
             await(server, "the server");
@@ -146,7 +147,7 @@ final class Training {
         }
     }
 
-    private void send(String protocol, int port, int spans)
+    private void send(String protocol, int port, String shape, int spans)
             throws IOException, InterruptedException {
         await(
                 start(
@@ -154,6 +155,7 @@ final class Training {
                         "loadgen",
                         "--protocol=" + protocol,
                         "--endpoint=localhost:" + port,
+                        "--shape=" + shape,
                         "--spans=" + spans,
                         "--seed=" + spans),
                 "the load generator");
