@@ -33,7 +33,7 @@ record MemoryShares(
         return Math.clamp(heap >> 20, 100, Integer.MAX_VALUE);
     }
 
-    static MemoryShares of(Target target, long heap) {
+    static MemoryShares of(Target target, boolean multitenant, long heap) {
         return switch (target) {
             case ALL ->
                     new MemoryShares(
@@ -41,9 +41,10 @@ record MemoryShares(
                             heap * 3 / 8,
                             heap / 32,
                             heap / 32,
+                            // Thousands of tenants need room for series more than for a cache.
+                            multitenant ? heap / 12 : heap / 8,
                             heap / 8,
-                            heap / 8,
-                            heap / 8,
+                            multitenant ? heap / 5 : heap / 12,
                             heap / 32,
                             heap * 5 / 8);
             case DISTRIBUTOR -> new MemoryShares(heap / 4, 0, 0, 0, 0, 0, 0, 0, 0);

@@ -62,7 +62,10 @@ final class Shell implements AutoCloseable {
     Shell(LoadedConfig loaded) throws IOException {
         this.loaded = loaded;
         Config config = loaded.config();
-        memory = MemoryShares.of(config.target(), Runtime.getRuntime().maxMemory());
+        long heap = Runtime.getRuntime().maxMemory();
+        memory = MemoryShares.of(config.target(), config.multitenancyEnabled(), heap);
+        // Filters must be added before the first meter.
+        metrics.config().meterFilter(new TenantLabelLimit(MemoryShares.labelledTenants(heap)));
         Security security = new Security(config, clock, metrics);
         gate = security.gate();
         try {
@@ -87,8 +90,6 @@ final class Shell implements AutoCloseable {
     }
 
     private void bindMetrics() {
-        int labelled = MemoryShares.labelledTenants(Runtime.getRuntime().maxMemory());
-        metrics.config().meterFilter(new TenantLabelLimit(labelled));
         new JvmMemoryMetrics().bindTo(metrics);
         new JvmThreadMetrics().bindTo(metrics);
         new ProcessorMetrics().bindTo(metrics);
