@@ -80,8 +80,8 @@ class TraceFormsTest {
         assertThat(cut.getStatus()).isEqualTo(PartialStatus.PARTIAL);
         assertThat(cut.getMessage())
                 .isEqualTo(
-                        "the trace has more than the 3000 bytes that one may have"
-                                + " (max_bytes_per_trace): the spans beyond are left out");
+                        "the trace exceeds the limit of 3000 bytes"
+                                + " (max_bytes_per_trace): its newer spans are left out");
         List<Span> kept = spans(cut.getTrace());
         assertThat(cut.getTrace().getSerializedSize()).isBetween(MAX_BYTES / 2, MAX_BYTES);
         List<Span> oldest = new ArrayList<>(spans(all.getTrace()));

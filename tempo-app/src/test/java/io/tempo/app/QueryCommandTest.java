@@ -273,7 +273,7 @@ class QueryCommandTest {
     @Test
     void namesItsParts() {
         assertThat(Outcome.of("query").err())
-                .startsWith("what to ask is missing: search, trace, tags, values, metrics");
+                .startsWith("missing subcommand: search, trace, tags, values, metrics");
         assertThat(Outcome.of("query", "--help").out()).contains("search", "trace", "tags", "metrics");
     }
 }

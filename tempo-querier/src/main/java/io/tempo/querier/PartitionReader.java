@@ -59,7 +59,7 @@ public final class PartitionReader {
         this.memory = memory;
         this.lagged =
                 Counter.builder("tempo_live_store_lagged_requests")
-                        .description("Answers that may lack spans, as these were not read yet")
+                        .description("Responses that may lack spans because of consumer lag")
                         .register(metrics);
     }
 

@@ -23,7 +23,7 @@ public final class Querier implements JobRunner {
         this(
                 store,
                 (job, control) -> {
-                    throw new IllegalStateException("this process has no span log");
+                    throw new IllegalStateException("this process does not consume from Kafka");
                 });
     }
 

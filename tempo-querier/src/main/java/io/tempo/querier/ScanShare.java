@@ -18,7 +18,7 @@ final class ScanShare {
      * The most partitions in one job; at least 1.
      *
      * @param asked partitions of a job
-     * @param bytes what it has to scan in all of them
+     * @param bytes bytes to scan in all of them
      * @param owned partitions that the live-store has
      * @param processors jobs that it does at a time
      */

@@ -9,11 +9,11 @@ import java.util.function.LongSupplier;
 /**
  * The heap that tables may take while queries look at them. A stored row group of half a million
  * spans takes 50 MB, with all its attributes 140 MB, so that not every thread of a large machine
- * can look at one at a time. Who comes first is served first. Thread-safe.
+ * can look at one at a time. Requests are served in order of arrival. Thread-safe.
  */
 public final class TableMemory {
 
-    /** How often it looks whether a query was cancelled, or others have given memory back. */
+    /** Poll interval for cancellation and for memory that other users released. */
     private static final long LOOK_MILLIS = 100;
 
     /** More than there is, and little enough to add to. */
@@ -22,7 +22,7 @@ public final class TableMemory {
     private final long most;
     private final LongSupplier others;
 
-    /** Has whoever is the next to be served. */
+    /** Held by the request at the head of the queue. */
     private final Semaphore next = new Semaphore(1, true);
 
     private long taken; // by this
@@ -48,7 +48,7 @@ public final class TableMemory {
         return new TableMemory(Long.MAX_VALUE, () -> 0);
     }
 
-    /** What one table has. */
+    /** The memory reserved for one table. */
     @FunctionalInterface
     interface Claim extends AutoCloseable {
         @Override

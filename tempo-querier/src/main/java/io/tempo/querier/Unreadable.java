@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/** What one job could not read. For one thread. */
+/** The read errors of one job. For one thread. */
 final class Unreadable {
 
     private static final Logger log = LoggerFactory.getLogger(Unreadable.class);
@@ -20,7 +20,7 @@ final class Unreadable {
     private final List<String> problems = new ArrayList<>();
     private final Set<UUID> gone = new LinkedHashSet<>();
 
-    /** Some of a block could not be read. */
+    /** Records that part of a block could not be read. */
     void add(Exception e) {
         log.warn("a block could not be read: {}", e.getMessage());
         problems.add(e.getMessage());
@@ -31,7 +31,7 @@ final class Unreadable {
         }
     }
 
-    /** What was wrong, one text each. */
+    /** One message per error. */
     List<String> problems() {
         return problems;
     }

@@ -29,7 +29,7 @@ abstract class ApiCommand implements Callable<Integer> {
     @Mixin private ConnectionOptions connection;
     @Mixin private DisplayOptions display;
 
-    @Option(names = "--json", description = "print the server's answer as it came")
+    @Option(names = "--json", description = "print the server's JSON response unchanged")
     private boolean json;
 
     /** What to ask; called once. */

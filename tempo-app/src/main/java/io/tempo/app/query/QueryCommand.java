@@ -9,7 +9,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "query",
         mixinStandardHelpOptions = true,
-        description = "Asks a tempo for traces, tags and metrics and shows the answer as text.",
+        description = "Queries a server for traces, tags and metrics, and prints the result.",
         subcommands = {
             SearchCommand.class,
             TraceCommand.class,
@@ -25,6 +25,6 @@ public final class QueryCommand implements Runnable {
     public void run() {
         throw new ParameterException(
                 spec.commandLine(),
-                "what to ask is missing: " + String.join(", ", spec.subcommands().keySet()) + "");
+                "missing subcommand: " + String.join(", ", spec.subcommands().keySet()) + "");
     }
 }

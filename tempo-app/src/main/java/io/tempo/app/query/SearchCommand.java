@@ -37,7 +37,7 @@ final class SearchCommand extends ApiCommand {
     @Option(
             names = "--spss",
             paramLabel = "SPANS",
-            description = "show the matched spans too, so many of a span set at most")
+            description = "also show up to this many matched spans per span set")
     private Integer spansPerSpanSet;
 
     @Override

@@ -29,7 +29,7 @@ final class TraceCommand extends ApiCommand {
             names = "--max-spans",
             defaultValue = "200",
             description =
-                    "show so many spans at most, those with errors and the longest first (default:"
+                    "maximum number of spans shown, failed and long ones first (default:"
                             + " ${DEFAULT-VALUE})")
     private int maxSpans;
 

@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Reads the spans of some traces without what makes them large. Of a resource there is only {@code
- * service.name}, and of a scope, an event or a link nothing but that it is there.
+ * Reads the spans of some traces without attributes. Resources have only {@code service.name};
+ * scopes, events and links are empty.
  */
 final class BareSpanAssembler {
 

@@ -13,15 +13,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads everything of a block and says what cannot be read or does not fit together: in every
- * column of its file, whose pages have checksums, its bloom filter, its index, and what its meta
- * promises.
+ * Verifies a block: reads every column with its page checksums, the bloom filter and the index, and
+ * compares them with the meta.
  *
  * <p>One column of a row group is in memory at a time. Not thread-safe.
  */
 public final class BlockCheck {
 
-    /** Traces that are put together at a time. */
+    /** Traces assembled at a time. */
     private static final int ROWS = 1 << 10;
 
     /** Shards of the bloom filter that are reported as unreadable. */
@@ -48,8 +47,7 @@ public final class BlockCheck {
     /**
      * Checks a block.
      *
-     * @return a line for each thing that is wrong, which begins with the object's key; empty if the
-     *     block is whole
+     * @return a line for each problem, starting with the object's key; empty if the block is intact
      * @throws InterruptedIOException if the thread is interrupted
      */
     public static List<String> run(BlockMeta meta, BlockSource source)
@@ -61,7 +59,7 @@ public final class BlockCheck {
     }
 
     private void bloom() {
-        // A damaged meta may promise any number of them.
+        // A damaged meta may state any number of shards.
         for (int shard = 0;
                 shard < meta.bloomShardCount() && damage.size() < MOST_SHARDS;
                 shard++) {
@@ -123,7 +121,7 @@ public final class BlockCheck {
                         && data.valueCount() > 0
                         && !file.mayContain(group, column, data.strings().get(data.ids()[0]))) {
                     damage.add(
-                            "%sdata.parquet: row group %d, column %s: its filter lacks a value"
+                            "%sdata.parquet: row group %d, column %s: its bloom filter lacks a value"
                                     .formatted(name, group, leaf.path()));
                 }
             } catch (IOException e) {
@@ -160,7 +158,7 @@ public final class BlockCheck {
         try {
             BlockIndex index = BlockIndex.read(source.object(object), name + object);
             if (!index.lastIds().equals(lastIds)) {
-                damage.add(name + object + ": is not that of the row groups in data.parquet");
+                damage.add(name + object + ": does not match the row groups in data.parquet");
             }
         } catch (IOException e) {
             damage.add(named(object, e));

@@ -9,13 +9,13 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * What a merged block takes over from its inputs.
+ * The metadata that a merged block inherits from its inputs.
  *
  * @param start of the earliest input, as its meta says
  * @param end of the latest input, as its meta says
  * @param level compaction level of the merged block
- * @param replaces the inputs, and what these had replaced themselves, as long as somebody may still
- *     ask for that
+ * @param replaces the inputs, and the blocks that these replaced recently enough for queries to
+ *     need it
  */
 public record BlockLineage(Instant start, Instant end, int level, List<UUID> replaces) {
 
@@ -26,7 +26,8 @@ public record BlockLineage(Instant start, Instant end, int level, List<UUID> rep
     /**
      * The lineage of a block that is merged from some others, at least one.
      *
-     * @param now whatever inputs that ended long ago had replaced is forgotten
+     * @param now the current time; inputs that ended long ago do not pass on the blocks they
+     *     replaced
      * @param remembered how long ago that is
      */
     public static BlockLineage of(List<BlockMeta> inputs, Instant now, Duration remembered) {

@@ -156,7 +156,7 @@ public final class BlockMetaJson {
     private static String text(JsonNode node, String key) {
         JsonNode value = node.path(key);
         if (!value.isTextual() || value.textValue().isEmpty()) {
-            throw new IllegalArgumentException(key + " is a text that is not empty: got " + value);
+            throw new IllegalArgumentException(key + " must be a non-empty string: got " + value);
         }
         return value.textValue();
     }

@@ -17,25 +17,25 @@ import java.util.Map;
  * {@link DedicatedColumns#DEFAULTS}, and those that many spans, resources or events have. A column
  * takes less space than entries of the generic list, and a query reads nothing else for it.
  *
- * <p>Blocks with the same columns cost less to merge. So a choice stays until an attribute is
- * missing in it or many are there in vain; and the first one follows from the spans alone, whoever
- * writes them. Thread-safe.
+ * <p>Blocks with the same columns cost less to merge. So a choice stays until it lacks a frequent
+ * attribute or has many unused columns. The first choice depends only on the spans, so all writers
+ * make the same one. Thread-safe.
  */
 public final class DedicatedColumnChoice {
 
-    /** Of fewer spans nobody can tell what the next ones are like. */
+    /** Fewer spans are not a representative sample. */
     private static final int MIN_SPANS = 1_000;
 
-    /** One in so many spans, resources or events has a frequent attribute. */
+    /** An attribute is frequent if one in this many spans, resources or events has it. */
     private static final int FREQUENT_ONE_IN = 20;
 
-    /** An attribute that fewer have is not worth its column: also an empty one has levels. */
+    /** A rarer attribute loses its column, because even an empty column stores levels. */
     private static final int RARE_ONE_IN = 200;
 
-    /** Of the columns, one in so many may be there in vain. */
-    private static final int IN_VAIN_ONE_IN = 4;
+    /** One in this many columns may be unused. */
+    private static final int UNUSED_ONE_IN = 4;
 
-    /** An attribute takes the place of one that is so much rarer. */
+    /** An attribute replaces another only if it is this many times as frequent. */
     private static final int MORE_FREQUENT = 2;
 
     private List<DedicatedColumn> chosen = DedicatedColumns.DEFAULTS;
@@ -60,14 +60,14 @@ public final class DedicatedColumnChoice {
                 next.addAll(choose(owners, type, version.dedicatedCapacity(type), spans));
             }
         }
-        int inVain = chosen.size() - next.size();
-        if (!chosen.containsAll(next) || inVain * IN_VAIN_ONE_IN > chosen.size()) {
+        int unused = chosen.size() - next.size();
+        if (!chosen.containsAll(next) || unused * UNUSED_ONE_IN > chosen.size()) {
             chosen = List.copyOf(next);
         }
         return chosen;
     }
 
-    /** All that can have attributes of a scope. */
+    /** The spans, resources or events, with their attributes. */
     private record Owners(AttributeScope scope, AttributeColumns attributes, int count) {}
 
     private List<DedicatedColumn> choose(
@@ -103,7 +103,7 @@ public final class DedicatedColumnChoice {
             }
             added.add(column);
         }
-        // In an order that does not hang on small differences.
+        // Sorted by name, so that small changes in the counts keep the order.
         added.sort(Comparator.comparing(DedicatedColumn::name));
         columns.addAll(added);
         return columns;

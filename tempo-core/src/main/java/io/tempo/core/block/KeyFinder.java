@@ -12,13 +12,13 @@ import java.util.Map;
  */
 final class KeyFinder {
 
-    /** So many searches through all strings cost about as much as hashing them. */
+    /** This many linear searches cost about as much as hashing them. */
     private static final int LINEAR_SEARCHES = 32;
 
     private final ByteStrings strings;
     private int searches;
 
-    /** Null until it pays. */
+    /** Null during the first searches. */
     private Map<ByteBuffer, Integer> ids;
 
     KeyFinder(ByteStrings strings) {

@@ -77,7 +77,7 @@ final class RowGroupCutter {
         }
     }
 
-    /** Writes what is in no row group yet. */
+    /** Writes the remaining traces. */
     void finish() throws IOException {
         endRowGroup();
         piece = null;

@@ -6,8 +6,8 @@ import io.tempo.core.block.BlockSchema.AttributeLeaves;
 import java.util.List;
 
 /**
- * What the spans of a stored row group add to the size of another one, by what the footer says of
- * all of them together. Immutable.
+ * The average size and memory of a span in a stored row group, estimated from the footer.
+ * Immutable.
  *
  * @param sizePerSpan in the units of {@link RowGroupSizes}
  * @param memoryPerSpan heap bytes that it takes to merge a span
@@ -21,10 +21,10 @@ public record RowGroupWeight(double sizePerSpan, double memoryPerSpan) {
     private static final int ASSEMBLED_COPIES = 2;
 
     /**
-     * Counts what is in a row group, by its footer alone.
+     * Estimates a row group from its footer alone.
      *
-     * @param assembled whether its spans are put together to go into other columns, so that all of
-     *     their columns are in memory at once
+     * @param assembled whether its spans are assembled to be written to other columns, so that all
+     *     of their columns are in memory at once
      */
     public static RowGroupWeight of(RowRange range, int[] spansOfRows, boolean assembled) {
         long spans = 0;

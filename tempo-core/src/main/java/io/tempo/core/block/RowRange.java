@@ -286,7 +286,7 @@ public final class RowRange {
             int r = repetition[i];
             int d = definition[i];
             if (r > previous || i == 0 && r != 0) {
-                throw damaged(leaf, "repeats at entry " + i + " what the entry before has not");
+                throw damaged(leaf, "has an invalid repetition level at entry " + i + " (the previous entry is undefined)");
             }
             previous = d;
             resources += r <= 1 && d >= 1 ? 1 : 0;

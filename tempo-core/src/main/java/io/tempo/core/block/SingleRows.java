@@ -4,18 +4,21 @@ import io.tempo.core.parquet.ParquetException;
 
 import java.io.IOException;
 
-/** Hands out single rows of a row group, and tells how many are worth that. Not thread-safe. */
+/**
+ * Reads single rows of a row group, and decides when that is cheaper than whole columns. Not
+ * thread-safe.
+ */
 final class SingleRows {
 
     /** A row costs a page of each column, and most columns have fewer pages than start times. */
     private static final int START_PAGES_A_ROW = 3;
 
-    /** Single rows may read so many times the bytes of all span ids and start times. */
+    /** Single rows may read this many times the bytes of all span ids and start times. */
     private static final int MAX_BYTES_FACTOR = 2;
 
     private final RowRange rows;
 
-    /** What had been read of the file before the first single row; -1 until then. */
+    /** Bytes read from the file before the first single row; -1 until then. */
     private long bytesBefore = -1;
 
     SingleRows(RowRange rows) {

@@ -11,9 +11,9 @@ import io.tempo.core.model.TraceId;
 import java.util.Arrays;
 
 /**
- * Traces in stored order, for a {@link BlockWriter}. What writing them needs besides is computed
- * once and kept here, so use one object for all ranges of a layout, and let go of it afterwards.
- * Not thread-safe.
+ * Traces in stored order, for a {@link BlockWriter}. Derived columns are computed once and cached
+ * here, so use one object for all ranges of a layout, and do not keep it afterwards. Not
+ * thread-safe.
  */
 public final class SortedTraces {
 
@@ -35,7 +35,7 @@ public final class SortedTraces {
         return new SortedTraces(columns, TraceLayout.of(columns));
     }
 
-    /** How many there are. */
+    /** The number of traces. */
     public int count() {
         return layout.traceCount;
     }
@@ -60,8 +60,8 @@ public final class SortedTraces {
     }
 
     /**
-     * Copies the spans of a trace. They keep their order of arrival, which says what the root of a
-     * trace with several is, so that a layout of the copy is the same as this one.
+     * Copies the spans of a trace. They keep their order of arrival, which decides between several
+     * roots, so that a layout of the copy is the same as this one.
      */
     void copy(int trace, SpanColumnsBuilder to) {
         if (copierTarget != to) {

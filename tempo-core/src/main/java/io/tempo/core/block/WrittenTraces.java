@@ -24,7 +24,7 @@ final class WrittenTraces {
     private long startNanos;
     private long endNanos;
 
-    /** Notes a row group: some traces, by their positions in the layout. */
+    /** Records a row group: some traces, by their positions in the layout. */
     void addRowGroup(SortedTraces traces, int from, int to) {
         TraceSummaries summaries = traces.summaries();
         for (int t = from; t < to; t++) {
@@ -36,7 +36,7 @@ final class WrittenTraces {
     }
 
     /**
-     * Notes a row group of a block that has its times from elsewhere.
+     * Records a row group of a merged block, whose time range comes from its inputs.
      *
      * @param traceIds two numbers for each trace: high, low
      */

@@ -578,7 +578,7 @@ final class ChunkDecoder {
                     out[at + i] = LittleEndian.getLong(in.bytes, p);
                 }
             }
-            case BYTE_ARRAY -> throw new IllegalArgumentException("strings are no numbers");
+            case BYTE_ARRAY -> throw new IllegalArgumentException("expected a numeric column, found strings");
         }
     }
 

@@ -19,7 +19,7 @@ final class CompressionTrials {
         return toSkip-- <= 0;
     }
 
-    /** Notes what became of a page that was tried. */
+    /** Records how well a page compressed. */
     void add(int before, int after) {
         if (after > before - before / LEAST_PART) {
             toSkip = skipped;

@@ -44,7 +44,7 @@ final class ConstantChunks {
         return fits ? value : null;
     }
 
-    /** So many times what {@link #value} gave, without levels. */
+    /** The result of {@link #value}, repeated, without levels. */
     static LeafData repeated(Leaf leaf, byte[] value, int count) {
         if (leaf.type() == PhysicalType.BYTE_ARRAY) {
             ByteStrings one = new ByteStrings(value, new int[] {0, value.length}, 1);
@@ -64,7 +64,7 @@ final class ConstantChunks {
         return new LeafData(count, null, null, count, null, null, numbers);
     }
 
-    /** Whether what is to be written has one number, or only empty texts. */
+    /** Whether the values to write are all one number, or all empty strings. */
     static boolean isConstant(LeafData data) {
         if (data.strings() != null) {
             for (int i = 0; i < data.valueCount(); i++) {

@@ -81,7 +81,7 @@ public final class FileRows implements RowSource {
         return from == 0 && to == file.rows(rowGroup);
     }
 
-    /** Reads what is due before a leaf is read. */
+    /** Performs the pending read-ahead before a leaf is read. */
     void readAhead(int leaf) throws IOException {
         if (leaf >= readAheadTo) {
             wanted = next(leaf);

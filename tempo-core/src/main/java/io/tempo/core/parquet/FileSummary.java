@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
 /**
- * What the footer of a file says of the space that its columns and row groups take. Immutable.
+ * The sizes of a file's columns and row groups, from its footer. Immutable.
  *
  * @param columns in file order
  */
@@ -23,7 +23,7 @@ public record FileSummary(List<RowGroup> rowGroups, List<Column> columns) {
     /**
      * A row group.
      *
-     * @param bytes what its chunks take in the file
+     * @param bytes the size of its chunks in the file
      */
     public record RowGroup(int rows, long bytes) {}
 
@@ -33,8 +33,8 @@ public record FileSummary(List<RowGroup> rowGroups, List<Column> columns) {
      * @param encodings how its data pages are encoded, by Parquet's names
      * @param codecs how its pages are compressed, by Parquet's names
      * @param values without nulls, if the footer counts these
-     * @param bytes what its chunks take in the file
-     * @param uncompressedBytes what they would take without a codec
+     * @param bytes the size of its chunks in the file
+     * @param uncompressedBytes their size before compression
      */
     public record Column(
             Leaf leaf,

@@ -71,7 +71,7 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
         long fileSize = reader.size();
         if (fileSize < MAGIC_LENGTH + TRAILER) {
             throw new ParquetException(
-                    "no Parquet file: " + fileSize + " bytes are too few for one");
+                    "not a Parquet file: " + fileSize + " bytes are too short");
         }
         int hint = Math.clamp(sizeHint, 0, Limits.FOOTER);
         ByteBuffer tail = readTail(reader, (int) Math.min(fileSize, (long) hint + TRAILER));
@@ -79,7 +79,7 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
         byte[] bytes = tail.array();
         if (!Arrays.equals(bytes, end - MAGIC_LENGTH, end, ParquetWriter.MAGIC, 0, MAGIC_LENGTH)) {
             throw new ParquetException(
-                    "no Parquet file: it does not end with PAR1 at offset "
+                    "not a Parquet file: it does not end with PAR1 at offset "
                             + (fileSize - MAGIC_LENGTH));
         }
         int size = LittleEndian.getInt(bytes, end - TRAILER);

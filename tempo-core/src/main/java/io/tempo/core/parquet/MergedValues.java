@@ -57,7 +57,7 @@ final class MergedValues {
         }
     }
 
-    /** Lets go of the leaf. */
+    /** Releases the leaf. */
     void end() {
         data = null;
         dictionary = null;
@@ -172,7 +172,7 @@ final class MergedValues {
         return id;
     }
 
-    /** What was copied; valid until the next leaf begins. */
+    /** The copied values; valid until the next leaf begins. */
     LeafData leafData(int entries, byte[] repetition, byte[] definition) {
         return new LeafData(
                 entries,

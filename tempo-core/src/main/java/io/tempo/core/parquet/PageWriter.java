@@ -29,7 +29,7 @@ final class PageWriter implements AutoCloseable {
      */
     static final int PAGE_BYTES = 1 << 14;
 
-    /** From so many bytes on, strings and their lengths each get the codes that suit them. */
+    /** From this size on, strings and their lengths are compressed separately. */
     private static final int LEAST_STRINGS_APART = 1 << 12;
 
     private static final int TRIED_NUMBERS = 1 << 9;
@@ -64,7 +64,7 @@ final class PageWriter implements AutoCloseable {
     /**
      * Begins a chunk.
      *
-     * @param chunkIds of strings: what to write for each value
+     * @param chunkIds of strings: the id to write for each value
      * @param start where in the file the chunk begins
      */
     void begin(
@@ -102,7 +102,7 @@ final class PageWriter implements AutoCloseable {
         return packed.size;
     }
 
-    /** Lets go of the chunk. */
+    /** Releases the chunk. */
     void end() {
         data = null;
         ids = null;
@@ -205,8 +205,8 @@ final class PageWriter implements AutoCloseable {
     }
 
     /**
-     * Adds levels to what is still to be compressed, or, if they are worth it and nothing is before
-     * them, compresses them apart.
+     * Appends levels to the uncompressed buffer, or compresses them separately if they are large
+     * and the buffer is empty.
      *
      * @return how many bytes were compressed apart
      */
@@ -298,7 +298,7 @@ final class PageWriter implements AutoCloseable {
         return 0;
     }
 
-    /** Writes a header and what is in {@link #packed}. */
+    /** Writes a header and the content of {@link #packed}. */
     private void write(PageHeader page) throws IOException {
         crc.reset();
         crc.update(packed.bytes, 0, packed.size);

@@ -31,7 +31,7 @@ public final class RowGroupCopier {
     /** Page indexes and footer; null until something is copied. */
     private ByteBuffer tail;
 
-    /** All that the footer says, of which a {@link ParquetFile} keeps only what readers need. */
+    /** The full footer; a {@link ParquetFile} keeps only the parts that readers need. */
     private FileMetaData footer;
 
     /**

@@ -27,7 +27,7 @@ final class RowGroupMerge {
     /** Where the elements of parts come from. */
     private final Runs parts;
 
-    /** Where everything that there is once in a row comes from; the same if no row is joined. */
+    /** The source of values that occur once per row; the same if no row is joined. */
     private final Runs rows;
 
     /** The node whose elements are joined; null if no row is joined. */
@@ -38,7 +38,7 @@ final class RowGroupMerge {
     /** Repetition level of a further element of the node that is joined. */
     private final byte joinedLevel;
 
-    /** What the sources gave of a leaf when its group's levels were needed. */
+    /** The leaf data that was read from the sources for its group's levels. */
     private LeafData[] presenceData;
 
     private int presenceLeaf = -1;

@@ -8,9 +8,9 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Writes rows of several sources in another order, leaf by leaf: no row is ever put together.
- * Levels of leaves that repeat together are merged once; values are copied run by run, and texts
- * stay ids, which are translated once for each distinct text.
+ * Writes rows of several sources in another order, leaf by leaf: no row is ever assembled. Levels
+ * of leaves that repeat together are merged once; values are copied run by run, and texts stay ids,
+ * which are translated once for each distinct text.
  *
  * <p>A row may be joined of parts. Then the elements of one repeated node are those of all parts,
  * one after the other; everything that is not below that node, and some leaves that are, come from
@@ -62,7 +62,8 @@ public final class RowMerge {
             throws IOException {
         if (order.joinedRows() != (joined == null ? 0 : joined.rows())
                 || (joined != null && joining == null)) {
-            throw new IllegalArgumentException("joined rows without their values, or the reverse");
+            throw new IllegalArgumentException(
+                    "joined rows and their source must be given together");
         }
         RowGroupMerge merge =
                 new RowGroupMerge(schema, options, groups, values, sources, order, joining, joined);

@@ -49,7 +49,7 @@ public final class RowOrder {
     /** Adds another part to the joined row that was begun last. */
     public void joinFurther(int rowSource, int row) {
         if (runs == 0 || kind[runs - 1] == ROWS) {
-            throw new IllegalStateException("no row was begun that is joined of parts");
+            throw new IllegalStateException("no joined row is open");
         }
         addRun(rowSource, row, FURTHER_PART);
     }

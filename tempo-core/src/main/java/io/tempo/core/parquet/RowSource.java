@@ -4,11 +4,11 @@ import java.io.IOException;
 
 /**
  * Rows that are merged: those of a file, or others in the same schema. For one thread. Leaves are
- * asked for about in the order of the file; what is given may be overwritten by the next call.
+ * asked for about in the order of the file; a result may be overwritten by the next call.
  */
 public interface RowSource {
 
-    /** How many there are. */
+    /** The number of rows. */
     int rows();
 
     /** Whether a leaf may have a value in these rows; cheap. */

@@ -5,9 +5,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What the levels of pages said about some of their rows, for the next page with the same levels:
- * columns of the same owners repeat alike, and most of them are defined alike. For the columns of
- * one range of rows; not thread-safe.
+ * Caches the positions of rows and values found in a page's levels, for the next page with the same
+ * levels: columns of the same owners repeat alike, and most of them are defined alike. For the
+ * columns of one range of rows; not thread-safe.
  */
 public final class SeenLevels {
 

@@ -5,7 +5,7 @@ import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.Utf8;
 
 /**
- * Sees to it that columns of text have only UTF-8: some readers refuse a whole file otherwise.
+ * Ensures that string columns contain only valid UTF-8: some readers refuse a whole file otherwise.
  * Looks at eight bytes at a time, since most text is ASCII.
  */
 final class TextCheck {
@@ -60,7 +60,7 @@ final class TextCheck {
         return (all & NOT_ASCII) == 0;
     }
 
-    /** The same values, with U+FFFD in place of what is not UTF-8. */
+    /** The same values, with U+FFFD in place of invalid bytes. */
     static LeafData repaired(LeafData data) {
         ByteStrings strings = data.strings();
         ByteDictionary dictionary = new ByteDictionary();

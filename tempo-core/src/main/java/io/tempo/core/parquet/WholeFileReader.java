@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Reads a small object in one and keeps it: a query needs half a dozen ranges of a file, and each
- * would cost a request as long as the whole object does. Thread-safe.
+ * Reads a small object with one request and caches it: a query needs half a dozen ranges of a file,
+ * and each request would take as long as reading the whole object. Thread-safe.
  */
 final class WholeFileReader implements RangeReader {
 
@@ -22,7 +22,7 @@ final class WholeFileReader implements RangeReader {
         this.cache = cache;
     }
 
-    /** The same file, read in one if that is better. */
+    /** The same file, read with one request if it is small enough. */
     static RangeReader of(RangeReader file, ColumnCache cache) {
         boolean small = file.size() <= file.bytesReadWhole();
         return small && file.size() <= cache.maxBytes() / LEAST_IN_CACHE

@@ -26,10 +26,10 @@ public final class MatchingTraces {
     }
 
     /**
-     * The traces that a query finds, whenever they were.
+     * The traces that a query finds, without a time range.
      *
      * @param query parsed and validated
-     * @throws TraceQlException if it is one that finds no spans
+     * @throws TraceQlException if it is a metrics query
      */
     public static MatchingTraces of(Query query) {
         return new MatchingTraces(QueryPlan.of(query, Dialect.REFERENCE), 0, 0);

@@ -18,16 +18,17 @@ import java.util.List;
  * One search in one table. For one thread.
  *
  * <p>Blocks are sorted by trace id, so the newest traces are spread over all row groups. Filters
- * run over whole columns; what only results need (span ids, times, trees, selected attributes) is
- * read from the pages of single traces, as long as these are few. Once the result is nearly final,
- * so few traces of a table rank high enough that the filters read single traces, too.
+ * run over whole columns; columns that only results need (span ids, times, trees, selected
+ * attributes) are read from the pages of single traces, as long as these are few. Once the result
+ * is nearly final, so few traces of a table rank high enough that the filters read single traces,
+ * too.
  */
 final class TableSearch {
 
     /** The columns of a filter cost about a quarter of those that a result needs. */
     private static final int FILTER_SHARE = 4;
 
-    /** The share of matches is estimated as if so many traces had matched before the first. */
+    /** The share of matches is estimated as if this many traces had matched before the first. */
     private static final int ASSUMED_MATCHES = 4;
 
     private final QueryPlan plan;

@@ -121,7 +121,7 @@ class BlockMetaJsonTest {
             value = {
                 "\"vParquet5\"|\"v2\"|format \"v2\" is not supported",
                 "5b0c7e1a-|5b0c7e1a|blockID is a UUID",
-                "\"single-tenant\"|\"\"|tenantID is a text",
+                "\"single-tenant\"|\"\"|tenantID must be a non-empty",
                 "11:11:09Z|yesterday|startTime is an RFC 3339 time",
                 "\"totalObjects\":134|\"totalObjects\":-1|totalObjects is a whole number",
                 "\"totalRecords\":4|\"totalRecords\":\"4\"|totalRecords is a whole number",

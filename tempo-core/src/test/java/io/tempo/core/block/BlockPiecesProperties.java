@@ -114,7 +114,7 @@ class BlockPiecesProperties {
         return SpanCopier.select(whole.columns, spans, n);
     }
 
-    /** What a reader gets of each leaf of each row group. */
+    /** The values read from each leaf of each row group. */
     private static List<String> rowGroups(MemoryBlock block, BlockMeta meta) throws IOException {
         ParquetFile file = ParquetFile.open(block.data(), meta.footerSize());
         List<String> content = new ArrayList<>();

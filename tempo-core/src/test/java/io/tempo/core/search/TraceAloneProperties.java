@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/** A trace that is read alone shows what it shows in its row group. */
+/** A trace has the same values whether it is read alone or with its row group. */
 class TraceAloneProperties {
 
     private static void check(TraceTable table, int step) {

@@ -11,7 +11,8 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Compresses large answers of numbers: in a third of the usual time, to a tenth more. Thread-safe.
+ * Compresses large numeric responses three times as fast as the default, and 10% larger.
+ * Thread-safe.
  */
 final class FastGzip implements StreamEncoderFactory {
 

@@ -49,7 +49,7 @@ record MetricsAxis(long nowNanos, long cutoffNanos) {
 
     /**
      * The axis of an instant query. An end after {@code query_end_cutoff} is moved by whole
-     * seconds, so that the same question stays that.
+     * seconds, so that repeated queries get the same axis.
      */
     TimeAxis instant(long startNanos, long endNanos) throws ApiException {
         long late = cutoffNanos == 0 ? 0 : Math.max(0, endNanos - latestNanos());
@@ -67,10 +67,10 @@ record MetricsAxis(long nowNanos, long cutoffNanos) {
             return end;
         }
         if (cutoffNanos == 0) {
-            // A client's clock may be ahead: there is nothing to find yet, and nothing wrong.
+            // A client's clock may be ahead: the result is empty, not an error.
             return endNanos;
         }
         throw ApiException.badRequest(
-                "start must be earlier: what is newer than query_end_cutoff is not asked yet");
+                "start must be earlier: data newer than query_end_cutoff is not queried");
     }
 }

@@ -26,7 +26,7 @@ final class OutlineJson {
     /**
      * Writes an outline.
      *
-     * @param missing what it is without
+     * @param missing messages about omitted spans
      */
     static void write(TraceOutline outline, List<String> missing, PieceWriter pieces) {
         new OutlineJson(outline, pieces).write(missing);

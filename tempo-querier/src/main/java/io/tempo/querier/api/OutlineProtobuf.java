@@ -40,13 +40,13 @@ final class OutlineProtobuf {
     /**
      * Writes an outline.
      *
-     * @param missing what it is without
+     * @param missing messages about omitted spans
      */
     static void write(TraceOutline outline, List<String> missing, PieceWriter pieces) {
         try {
             new OutlineProtobuf(outline, pieces).write(missing);
         } catch (IOException e) {
-            throw new UncheckedIOException("memory cannot be written to", e);
+            throw new UncheckedIOException("writing to memory failed", e);
         }
     }
 
@@ -111,7 +111,7 @@ final class OutlineProtobuf {
         add(field, out.getTotalBytesWritten());
     }
 
-    /** Adds what is in {@link #numbers}. */
+    /** Appends the content of {@link #numbers}. */
     private void add(int field, int length) throws IOException {
         fields.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
         fields.writeUInt32NoTag(length);

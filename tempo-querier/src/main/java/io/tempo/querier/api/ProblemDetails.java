@@ -28,7 +28,7 @@ final class ProblemDetails {
     /**
      * The answer to a request that failed.
      *
-     * @param cause what {@code failure} was made of
+     * @param cause the exception behind {@code failure}
      */
     static HttpResponse response(Failure failure, Throwable cause) {
         ObjectNode problem = JsonNodeFactory.instance.objectNode();

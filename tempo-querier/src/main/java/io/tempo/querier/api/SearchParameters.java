@@ -48,7 +48,7 @@ record SearchParameters(
         Optional<String> tagText = parameters.text("tags");
         if (query.isPresent() && tagText.isPresent()) {
             throw ApiException.badRequest(
-                    "q and tags are two ways to ask the same: give one of them");
+                    "q and tags cannot be used together: give one of them");
         }
         if (query.isPresent()) {
             checkSize(query.get(), config);

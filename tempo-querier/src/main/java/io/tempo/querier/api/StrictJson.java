@@ -12,7 +12,7 @@ import java.io.OutputStream;
 
 /**
  * gRPC messages in JSON. A request with a field that its message does not have is refused: ignored,
- * a misspelled {@code query} would be a question for everything.
+ * a misspelled {@code query} would match all traces.
  */
 record StrictJson(GrpcJsonMarshaller json) implements GrpcJsonMarshaller {
 

@@ -49,7 +49,7 @@ record TimeWindow(long startSeconds, long endSeconds) {
         long end = parameters.number("end", MAX_SECONDS, 0);
         if (!hasStart || !hasEnd) {
             throw ApiException.badRequest(
-                    "start and end come together: only "
+                    "start and end must be given together: only "
                             + (hasStart ? "start" : "end")
                             + " was given");
         }

@@ -228,9 +228,9 @@ final class TraceApi {
     }
 
     private static String tooLarge(TraceQuery query) {
-        return "the trace has more than the "
+        return "the trace exceeds the limit of "
                 + query.maxBytes()
-                + " bytes that one may have (max_bytes_per_trace): the spans beyond are left out";
+                + " bytes (max_bytes_per_trace): its newer spans are left out";
     }
 
     private TraceAnswer find(Caller caller, TraceQuery query, SpanFilter filter)

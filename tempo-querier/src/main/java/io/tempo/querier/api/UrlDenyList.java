@@ -27,8 +27,7 @@ final class UrlDenyList {
                 throw ApiException.badRequest(
                         "the URL "
                                 + url
-                                + " is refused: it matches query_frontend.url_deny_list, by which"
-                                + " an operator of this server keeps harmful queries out");
+                                + " is refused: it matches query_frontend.url_deny_list");
             }
         }
     }

@@ -3,7 +3,7 @@ package io.tempo.querier.frontend;
 import java.util.Set;
 import java.util.UUID;
 
-/** Blocks were deleted, it seems, before a query had read them. */
+/** Blocks appear to have been deleted before a query read them. */
 final class BlocksGoneException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -11,7 +11,7 @@ final class BlocksGoneException extends RuntimeException {
     private final transient Set<UUID> blocks;
 
     BlocksGoneException(Set<UUID> blocks) {
-        super("blocks that were listed are gone: " + blocks);
+        super("listed blocks were deleted during the query: " + blocks);
         this.blocks = Set.copyOf(blocks);
     }
 

@@ -38,7 +38,7 @@ public final class FrontendMetrics {
                         .register(registry);
         this.retries =
                 DistributionSummary.builder("tempo_query_frontend_retries")
-                        .description("Jobs of a query that were done again.")
+                        .description("Job retries per query.")
                         .serviceLevelObjectives(0.5, 1, 2, 3, 4, 5)
                         .register(registry);
     }
@@ -84,7 +84,7 @@ public final class FrontendMetrics {
                 .increment();
         if (withinSlo) {
             Counter.builder("tempo_query_frontend_queries_within_slo_total")
-                    .description("Queries within their objective.")
+                    .description("Queries within their SLO.")
                     .tags("tenant", tenant, "op", op, "result", result)
                     .register(registry)
                     .increment();
@@ -95,7 +95,7 @@ public final class FrontendMetrics {
                 .register(registry)
                 .increment(work.work().bytes());
         DistributionSummary.builder("tempo_query_frontend_jobs_per_query")
-                .description("Jobs that a query was cut into.")
+                .description("Jobs per query.")
                 .tag("op", op)
                 .serviceLevelObjectives(1, 10, 100, 1_000, 10_000, 100_000, 1_000_000)
                 .register(registry)

@@ -4,6 +4,6 @@ package io.tempo.querier.frontend;
 public final class LostJobException extends RuntimeException {
 
     LostJobException(int attempts, String reason) {
-        super("a part of the query was given to " + attempts + " queriers and lost: " + reason);
+        super("a job of the query failed on " + attempts + " queriers: " + reason);
     }
 }

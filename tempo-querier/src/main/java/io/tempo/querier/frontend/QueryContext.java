@@ -104,7 +104,7 @@ public final class QueryContext {
      */
     void check() {
         if (isAbandoned()) {
-            throw new CancellationException("the client has gone");
+            throw new CancellationException("the client disconnected");
         }
         if (timeoutNanos > 0 && elapsedNanos() > timeoutNanos) {
             throw new QueryTimeoutException();

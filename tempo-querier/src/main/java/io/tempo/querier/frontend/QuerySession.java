@@ -195,9 +195,9 @@ final class QuerySession implements AutoCloseable {
         if (bytes > most) {
             throw failed(
                     new AnswerTooLargeException(
-                            "the answer takes more than the "
+                            "the answer exceeds the memory limit of "
                                     + most
-                                    + " bytes of memory that one may: ask for fewer traces, fewer"
+                                    + " bytes per query: ask for fewer traces, fewer"
                                     + " spans of each, or fewer series"));
         }
         if (!answers.tryAcquire(query.tenantName(), bytes - held)) {

@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Whose query is asked for its next job. Tenants take turns. Of one tenant's queries, those whose
- * jobs have taken little time come first, and of equally long ones the first that came: a short
- * query waits for no long one, and of many long ones, as of a dashboard, some are answered soon, in
- * place of all at the end. Now and then the query that has waited longest has a turn, so that none
- * waits for ever. Not thread-safe.
+ * Decides which query supplies the next job. Tenants take turns. Of one tenant's queries, those
+ * whose jobs have taken little time come first, and of equally long ones the first that came: a
+ * short query waits for no long one, and of many long ones, as of a dashboard, some are answered
+ * soon, in place of all at the end. Now and then the query that has waited longest has a turn, so
+ * that none waits for ever. Not thread-safe.
  */
 final class QueryTurns {
 
-    /** One turn in so many goes to whoever has waited longest. */
+    /** One turn in this many goes to the query that has waited longest. */
     private static final int PATIENCE = 8;
 
     /** The queries of each tenant; the tenant that is next comes first. */
@@ -107,7 +107,7 @@ final class QueryTurns {
         turn.query.lastTurn = ++queries.turns;
     }
 
-    /** A job that a query has given is done, or given up. */
+    /** A job that a query has given has finished or failed. */
     void ended(Turn turn, long nanos) {
         turn.query.nanos += nanos;
     }

@@ -97,7 +97,7 @@ record RecentPlaces(
                 List.of(),
                 List.of(),
                 listed.live(),
-                List.of("recent data: the partitions of the span log are not known yet"));
+                List.of("recent data: the Kafka partitions are not known yet"));
     }
 
     /**

@@ -7,9 +7,9 @@ import io.tempo.querier.job.Scope;
 import java.util.List;
 
 /**
- * Up to when a search has seen all that arrived: the earliest {@link RecentView#moment} of the
- * places that it asked. Each place goes by its own clock, so clocks that differ make the next
- * search see some traces again, and miss none. For one thread.
+ * The time up to which a search has seen all received spans: the earliest {@link RecentView#moment}
+ * of the places that it asked. Each place goes by its own clock, so clocks that differ make the
+ * next search see some traces again, and miss none. For one thread.
  */
 final class SeenMoment {
 

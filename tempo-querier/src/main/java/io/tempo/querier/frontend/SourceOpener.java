@@ -22,7 +22,7 @@ final class SourceOpener {
     private final BlockList blocks;
     private final Clock clock;
 
-    /** Blocks that are there and lack objects: the list need not be asked for them again. */
+    /** Listed blocks with missing objects; they need no further poll. */
     private final Set<UUID> incomplete = ConcurrentHashMap.newKeySet();
 
     SourceOpener(RecentSource recent, BlockList blocks, Clock clock) {
@@ -31,7 +31,7 @@ final class SourceOpener {
         this.clock = clock;
     }
 
-    /** What there is of a tenant now. */
+    /** The current blocks and recent data of a tenant. */
     Sources open(TenantId tenant) {
         return Sources.open(tenant, recent, blocks, clock.instant());
     }
@@ -42,10 +42,9 @@ final class SourceOpener {
     }
 
     /**
-     * Finds out what has become of blocks that lacked objects when a query read them.
+     * Polls again for blocks that lacked objects when a query read them.
      *
-     * @return those that have not been deleted, as far as can be known: no list will be without
-     *     them
+     * @return the blocks that appear not to be deleted, and so stay in the block list
      */
     Set<UUID> lookFor(TenantId tenant, Set<UUID> gone) {
         boolean known = true;
@@ -53,7 +52,7 @@ final class SourceOpener {
             blocks.refresh(tenant, gone);
         } catch (IOException e) {
             known = false;
-            log.warn("the blocks of tenant {} cannot be listed: {}", tenant, e.getMessage());
+            log.warn("listing the blocks of tenant {} failed: {}", tenant, e.getMessage());
         }
         Set<UUID> listed = new HashSet<>(gone);
         listed.retainAll(blocks.blocks(tenant).ids());

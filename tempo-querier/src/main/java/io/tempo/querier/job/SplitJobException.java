@@ -14,7 +14,7 @@ public final class SplitJobException extends RuntimeException {
     }
 
     /**
-     * An outcome that says why so many partitions cannot share a job.
+     * An outcome that says why this many partitions cannot share a job.
      *
      * @param partitionsPerJob how many can; less than 1 counts as 1
      */

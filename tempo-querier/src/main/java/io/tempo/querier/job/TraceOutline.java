@@ -18,13 +18,13 @@ import java.util.BitSet;
 import java.util.Optional;
 
 /**
- * What a picture of a trace needs of its spans, as columns: 36 bytes a span, and what spans have in
- * common once. Spans come from several places; one is known by its id and kind, and of equal ones
- * the first stays. Not thread-safe.
+ * The span fields needed to draw a trace, as columns: 36 bytes a span, with shared values stored
+ * once. Spans come from several places; one is known by its id and kind, and of equal ones the
+ * first stays. Not thread-safe.
  */
 public final class TraceOutline {
 
-    /** What is known of a span. */
+    /** The fields of a span. */
     public enum Column {
         /** The first 8 bytes, big-endian; 0 for none. */
         ID,
@@ -119,7 +119,7 @@ public final class TraceOutline {
         return combinations.size();
     }
 
-    /** What a combination has in a column from {@link Column#SERVICE} on. */
+    /** The value of a combination in a column from {@link Column#SERVICE} on. */
     public int combination(int id, Column column) {
         return combinations.value(id, column.ordinal() - OWN);
     }
@@ -220,7 +220,9 @@ public final class TraceOutline {
         return ids[id] - 1;
     }
 
-    /** By an eighth at least: room that stays empty counts towards what an answer may take. */
+    /**
+     * By an eighth at least: room that stays empty counts towards the memory limit of an answer.
+     */
     private void reserve(int spans) {
         int room = common.length;
         if (count + spans > room) {
@@ -382,7 +384,7 @@ public final class TraceOutline {
         return answer.build();
     }
 
-    /** Reads what {@link #toMessage} gave. */
+    /** Decodes the result of {@link #toMessage}. */
     public static TraceOutline of(OutlineAnswer message) {
         TraceOutline outline = new TraceOutline();
         int[] textIds = new int[message.getTextsCount()];

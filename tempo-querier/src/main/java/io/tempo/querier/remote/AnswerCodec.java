@@ -172,7 +172,7 @@ final class AnswerCodec {
                                     .toList());
             case SERIES -> {
                 if (!(job.task() instanceof SeriesTask task)) {
-                    throw new IllegalArgumentException("series that nobody asked for");
+                    throw new IllegalArgumentException("unexpected series in the result of another task");
                 }
                 yield new Answer.Series(
                         PartialSeries.fromBytes(task.plan(), done.getSeries().toByteArray()));

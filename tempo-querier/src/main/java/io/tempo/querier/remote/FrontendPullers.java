@@ -168,7 +168,7 @@ public final class FrontendPullers implements AutoCloseable {
                 // or stop. One that stops ends the stream itself.
                 now.add(known);
             } else if (!now.contains(known)) {
-                log.info("the query-frontend {} is no more", known);
+                log.info("query-frontend {} is no longer listed; disconnecting", known);
                 drain(pullers.remove(known));
             }
         }
@@ -191,7 +191,7 @@ public final class FrontendPullers implements AutoCloseable {
             unresolvable.remove(address);
         } catch (IOException | RuntimeException e) {
             if (unresolvable.add(address)) {
-                log.warn("query-frontends at {} cannot be looked up: {}", address, e.toString());
+                log.warn("resolving query-frontends at {} failed: {}", address, e.toString());
             }
         }
         // What was found last stays, as long as there is nothing new.
@@ -209,7 +209,7 @@ public final class FrontendPullers implements AutoCloseable {
     }
 
     private JobPuller connect(Endpoint frontend, int slots) {
-        log.info("jobs are taken from the query-frontend {}, {} at a time", frontend, slots);
+        log.info("pulling jobs from query-frontend {}, {} at a time", frontend, slots);
         return new JobPuller(
                 new JobPuller.Settings(
                         frontend,

@@ -98,7 +98,7 @@ final class JobCodec {
     }
 
     private static IllegalArgumentException recent() {
-        return new IllegalArgumentException("recent data is asked for where it is");
+        return new IllegalArgumentException("a job on in-process recent data cannot be sent to another process");
     }
 
     private static Window window(Task.OfTables<?> task) {
@@ -222,7 +222,7 @@ final class JobCodec {
         try {
             return Span.parseFrom(bytes);
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalArgumentException("a span that is none: " + e.getMessage(), e);
+            throw new IllegalArgumentException("invalid span position: " + e.getMessage(), e);
         }
     }
 

@@ -206,7 +206,7 @@ public final class JobPuller implements AutoCloseable {
             while (!ended && !(last && wanted() == 0)) {
                 long millis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
                 if (millis <= 0) {
-                    log.warn("{} jobs were not done in time, others do them", wanted());
+                    log.warn("{} jobs did not finish before shutdown; other queriers will retry them", wanted());
                     return;
                 }
                 wait(millis);

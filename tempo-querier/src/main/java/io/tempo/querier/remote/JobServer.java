@@ -139,7 +139,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
 
         private void hello(QuerierHello hello) {
             if (isKnown() || hello.getSlots() < 1 || hello.getSlots() > MAX_SLOTS) {
-                refuse("a second hello, or one with " + hello.getSlots() + " slots");
+                refuse("repeated or invalid hello message with " + hello.getSlots() + " slots");
                 return;
             }
             synchronized (this) {
@@ -187,7 +187,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
             }
             connection.resize(count);
             if (count == 0) {
-                log.info("querier {} takes no more jobs", name);
+                log.info("querier {} disconnected or is draining", name);
                 send(FrontendMessage.newBuilder().setLast(NoMoreJobs.getDefaultInstance()).build());
             }
         }

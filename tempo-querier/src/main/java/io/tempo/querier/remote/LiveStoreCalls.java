@@ -153,7 +153,7 @@ final class LiveStoreCalls implements AutoCloseable {
                 yield false;
             }
             case OUTCOME_NOT_SET -> {
-                problem(call.member, "an answer without an outcome");
+                problem(call.member, "the response has neither a result nor an error");
                 yield false;
             }
         };
@@ -177,7 +177,7 @@ final class LiveStoreCalls implements AutoCloseable {
         } catch (SplitJobException e) {
             throw e;
         } catch (RuntimeException e) {
-            problem(member, "an answer that is none: " + e.getMessage());
+            problem(member, "invalid response: " + e.getMessage());
             return false;
         }
         int missing = result.work().unreadable().size();

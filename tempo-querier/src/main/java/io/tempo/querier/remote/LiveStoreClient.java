@@ -148,7 +148,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
             return nothing(
                     job,
                     control,
-                    "%s: the question has %d bytes, more than the %d that fit in a message"
+                    "%s: the request has %d bytes, more than the %d that fit in a message"
                             .formatted(
                                     scope.name(),
                                     message.getSerializedSize(),

@@ -99,7 +99,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
                             JobFailureKind.LOST,
                             closed
                                     ? "the live-store is stopping"
-                                    : settings.maxWaiting() + " jobs wait already"));
+                                    : settings.maxWaiting() + " jobs are already queued"));
         }
     }
 
@@ -163,7 +163,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
                 querier.onCompleted();
             } catch (RuntimeException gone) {
                 // Between the question whether it waits and the answer it may have gone.
-                log.debug("a querier did not take its answer", gone);
+                log.debug("sending a response to a querier failed", gone);
             }
         }
     }

@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Many queries at once, on queriers that fail, lose jobs, vanish and are replaced. What happens to
+ * Many queries at once, on queriers that fail, lose jobs, vanish and are replaced. The outcome of
  * each job follows from the seed, so it is known how each query must end; only the interleaving
  * differs from run to run. {@code -Dqueries.seed=N} repeats a run's choices.
  */
@@ -243,7 +243,7 @@ final class QueriesAtOnceTest {
             if (job.job().scope().isOfView()) {
                 query.onView.incrementAndGet();
             }
-            if (left % 4 == 0) { // some are done by whoever gives them
+            if (left % 4 == 0) { // some run in the dispatching thread
                 work.run();
             } else {
                 Thread.startVirtualThread(work);

@@ -54,7 +54,7 @@ abstract class LiveStoresFixture {
         "{ } | rate() by (resource.service.name)", "{ } | quantile_over_time(duration, .5, .9)"
     };
 
-    /** What all data together answers. */
+    /** The expected answers, from all data together. */
     static final Map<String, String> EXPECTED = new LinkedHashMap<>();
 
     static String someTrace;
@@ -64,10 +64,12 @@ abstract class LiveStoresFixture {
     private final ExecutorService workers = Executors.newCachedThreadPool();
     final AtomicInteger doubts = new AtomicInteger();
 
-    /** What the frontend knows; without owners, each partition has a job of its own. */
+    /**
+     * The frontend's view of partition owners; without owners, each partition has a job of its own.
+     */
     volatile PartitionOwnership ofFrontend = PartitionOwnership.withoutOwners(PARTITIONS);
 
-    /** What the querier knows. */
+    /** The querier's view of partition owners. */
     volatile PartitionOwnership owners = PartitionOwnership.UNKNOWN;
 
     FrontendKit kit;

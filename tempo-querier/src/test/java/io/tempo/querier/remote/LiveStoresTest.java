@@ -149,7 +149,7 @@ final class LiveStoresTest extends LiveStoresFixture {
         ofFrontend = PartitionOwnership.UNKNOWN;
         querier(settings("", LONG, LONG));
         assertThat(kit.unreadable("{ }"))
-                .containsExactly("recent data: the partitions of the span log are not known yet");
+                .containsExactly("recent data: the Kafka partitions are not known yet");
         assertThat(kit.searchText("{ }", 1000)).contains("TraceMatch");
         ofFrontend = PartitionOwnership.withoutOwners(PARTITIONS);
         assertComplete();

@@ -19,15 +19,15 @@ import java.util.List;
 
 /**
  * Merges blocks into one: parts of a trace that are in several of them become one trace, with the
- * root, the times and the tree of the whole; spans that are there twice are kept once.
+ * root, the times and the tree of the whole; duplicate spans are kept once.
  *
- * <p>Rows are never put together where that can be avoided: columns are merged one after the other,
- * texts stay ids, and of a trace that is in several blocks only what is said of it as a whole is
- * worked out anew.
+ * <p>Rows are assembled only where necessary: columns are merged one after the other, strings stay
+ * dictionary ids, and for a trace in several blocks only the trace-level columns and the tree are
+ * recomputed.
  *
- * <p>All objects of the merged block but its {@code meta.json} are written; whoever {@linkplain
- * io.tempo.core.storage.blocks.BlockStore#publish publishes} that makes the block exist. Not
- * thread-safe.
+ * <p>All objects of the merged block but its {@code meta.json} are written; the block becomes
+ * visible when the caller {@linkplain io.tempo.core.storage.blocks.BlockStore#publish publishes}
+ * it. Not thread-safe.
  */
 public final class BlockMerger {
 
@@ -38,12 +38,12 @@ public final class BlockMerger {
     }
 
     /**
-     * What has become of the inputs.
+     * The result of a merge.
      *
      * @param meta of the merged block; null if no trace stays, and then there is no block
      * @param joinedTraces traces of which several inputs had a part
      * @param droppedTraces traces that the filter dropped
-     * @param duplicateSpans spans that were there twice
+     * @param duplicateSpans duplicates that were removed
      */
     public record Merged(
             BlockMeta meta, long joinedTraces, long droppedTraces, long duplicateSpans) {}
@@ -66,7 +66,7 @@ public final class BlockMerger {
 
     /**
      * @param spec of the merged block, with its {@linkplain BlockSpec#withLineage lineage}
-     * @param filter says which traces go; null if all stay
+     * @param filter selects the traces to drop; null keeps all
      * @param output where the block goes
      * @param memoryBytes heap that a merge may take, about; with less, row groups get smaller. A
      *     single trace that needs more takes what it needs

@@ -6,7 +6,7 @@ import io.tempo.core.block.BlockSource;
 import java.io.IOException;
 import java.util.UUID;
 
-/** A block that was to be merged cannot be read. The others of the merge are not to blame. */
+/** One input block of a merge cannot be read. */
 public final class DamagedInputException extends IOException {
 
     private static final long serialVersionUID = 1L;
@@ -14,15 +14,15 @@ public final class DamagedInputException extends IOException {
     private final UUID block;
 
     /**
-     * @param cause says what cannot be read, and why; may be a failure of the object store that
-     *     passes
+     * @param cause says what cannot be read, and why; may be a transient failure of the object
+     *     store
      */
     DamagedInputException(BlockMeta block, IOException cause) {
         super(message(block, cause.getMessage()), cause);
         this.block = block.blockId();
     }
 
-    /** What is read page by page does not know whose file it is. */
+    /** Errors from reading pages do not name the block. */
     private static String message(BlockMeta block, String cause) {
         String name = block.tenantId() + "/" + block.blockId();
         return cause != null && cause.contains(name)

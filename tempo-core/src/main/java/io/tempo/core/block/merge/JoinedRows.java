@@ -10,8 +10,8 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * The columns that joined traces have values of their own for: all that are there once in a trace,
- * those of its services, and the place of each span in the tree. For one thread.
+ * The recomputed columns of joined traces: trace-level columns, service statistics, and the
+ * position of each span in the tree. For one thread.
  */
 final class JoinedRows implements RowSource {
 

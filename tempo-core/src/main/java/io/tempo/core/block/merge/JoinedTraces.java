@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Traces of which several inputs have a part: what a block says of them as a whole, and the place
- * of their spans in the tree, worked out from a few columns of the parts. Their spans are those of
- * the first part, then those of the next. For one thread.
+ * Traces with parts in several inputs. Recomputes their trace-level columns and their span tree
+ * from a few columns of the parts. Their spans are those of the first part, then those of the next.
+ * For one thread.
  */
 final class JoinedTraces {
 
@@ -64,7 +64,7 @@ final class JoinedTraces {
     }
 
     /**
-     * Reads what is needed of the parts.
+     * Reads the necessary columns of the parts.
      *
      * @param sources one for each range of the plan
      * @throws RowMerge.SourceException if one of them cannot be read
@@ -272,7 +272,7 @@ final class JoinedTraces {
     }
 
     /**
-     * What the merged block says of the traces, as rows for {@link RowMerge}.
+     * The recomputed columns, as rows for {@link RowMerge}.
      *
      * @param without positions in the plan of traces to leave out
      */

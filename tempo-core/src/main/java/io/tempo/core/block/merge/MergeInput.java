@@ -18,8 +18,8 @@ import java.io.InterruptedIOException;
 import java.util.BitSet;
 
 /**
- * A block that is merged, and where in it the merge is. In memory are the ids and the sizes of the
- * traces of one row group. For one thread.
+ * A cursor over one input block of a merge. Holds the trace ids and sizes of one row group. For one
+ * thread.
  */
 final class MergeInput {
 
@@ -42,7 +42,7 @@ final class MergeInput {
     /**
      * @param spec of the merged block
      * @param merged its columns
-     * @param filter says which traces go; null if all stay
+     * @param filter selects the traces to drop; null keeps all
      */
     MergeInput(BlockReader reader, BlockSpec spec, BlockSchema merged, TraceFilter filter) {
         this.reader = reader;
@@ -111,7 +111,7 @@ final class MergeInput {
             }
         }
         if (total != range.file.values(range.rowGroup, range.schema.spanStart)) {
-            // Whoever wrote the file counted other than we do.
+            // The writer's service statistics disagree with the spans in the file.
             int[] start = range.structure().traceSpanStart();
             for (int row = 0; row < spans.length; row++) {
                 spans[row] = start[row + 1] - start[row];
@@ -131,7 +131,7 @@ final class MergeInput {
                 && (dropped == null || dropped.isEmpty());
     }
 
-    /** What the traces of the row group add to the size of another one. */
+    /** The estimated size of the row group's traces. */
     double rowGroupSize() {
         long sum = 0;
         for (int row : spans) {
@@ -152,7 +152,7 @@ final class MergeInput {
         return compare(ids, rows - 1, other.ids, other.at) < 0;
     }
 
-    /** Copies the row group into a block, and goes on behind it. */
+    /** Copies the row group into a block, and advances past it. */
     void copyRowGroup(BlockWriter block) throws IOException {
         try {
             block.addRowGroup(out -> copier.copy(rowGroup, out), ids, rows);
@@ -184,8 +184,8 @@ final class MergeInput {
     }
 
     /**
-     * What the trace adds to the size of a row group, as {@link io.tempo.core.block.RowGroupSizes}
-     * has it.
+     * The trace's estimated size in a row group, as {@link io.tempo.core.block.RowGroupSizes} has
+     * it.
      */
     double size() {
         return weight.size(spans[at]);

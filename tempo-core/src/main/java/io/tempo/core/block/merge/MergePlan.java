@@ -11,7 +11,7 @@ import java.util.List;
  */
 final class MergePlan {
 
-    /** A trace that has to be put together in memory takes this for each span, about. */
+    /** Approximate heap bytes per span of a trace that is assembled in memory. */
     private static final int BYTES_PER_COPIED_SPAN = 400;
 
     /** Rows that follow each other in a row group of an input; all of them have a place here. */
@@ -57,12 +57,12 @@ final class MergePlan {
     int dropped;
 
     /**
-     * Takes the next traces from the inputs: enough for a row group, or what is left.
+     * Takes the next traces from the inputs: enough for a row group, or the rest.
      *
-     * @param inputs loaded; with what was taken out of them they are loaded again
+     * @param inputs loaded, and loaded again after their traces were taken
      * @param rowGroupBytes a row group ends with the trace that takes its estimated size above this
      * @param memoryBytes it ends before much more memory than this would be needed to write it
-     * @param copied whether traces with several parts have to be put together in memory
+     * @param copied whether traces with several parts have to be assembled in memory
      */
     static MergePlan next(
             List<MergeInput> inputs, long rowGroupBytes, long memoryBytes, boolean copied)

@@ -5,12 +5,12 @@ import io.tempo.core.columns.TraceTable;
 import java.io.IOException;
 import java.util.BitSet;
 
-/** Says which traces of a block stay when it is merged or rewritten. For one thread. */
+/** Selects the traces to drop when a block is merged or rewritten. For one thread. */
 @FunctionalInterface
 public interface TraceFilter {
 
     /**
-     * The traces of a table that are to go, by their number in it.
+     * The traces of a table to drop, by their index in it.
      *
      * @param table whole traces, as far as the merged blocks have them
      * @throws IOException if the table cannot be read

@@ -20,7 +20,7 @@ final class CountBound {
     /**
      * The candidates of those traces that have enough of them.
      *
-     * @param candidates what the pipeline's filters have left; not changed
+     * @param candidates the spans that passed the pipeline's filters; not changed
      */
     static Bits narrow(Pipeline pipeline, Bits candidates, TableContext context) {
         long tooFew = tooFew(pipeline.stages());
@@ -40,8 +40,8 @@ final class CountBound {
     }
 
     /**
-     * A number of candidates with which no trace matches. Known only where what is counted are
-     * candidates, each once: operators may repeat spans, and later filters remove counted ones.
+     * A number of candidates with which no trace matches. Known only where each candidate is
+     * counted once: operators may repeat spans, and later filters remove counted ones.
      */
     private static long tooFew(List<Stage> stages) {
         int at = 0;

@@ -181,7 +181,7 @@ final class GroupedSeries extends UnitSeries {
         }
         long startNanos = in.readUInt64();
         if (unit.axis().interval(startNanos) < 0 || !exemplars.isOn()) {
-            throw new IOException("an exemplar where none can be");
+            throw new IOException("an exemplar is outside the time range or was not requested");
         }
         double value = in.readDouble();
         int count = Encoded.count(in);

@@ -11,7 +11,7 @@ final class KeyedCells implements AutoCloseable {
     /** Numbers that stay in the second cache of a processor. */
     private static final int MOST = 1 << 17;
 
-    /** What is made and added up in the end costs no more than this share of the counting. */
+    /** Cells per input row at most, so that clearing and summing them stays cheap. */
     private static final int PER_ROW = 4;
 
     private final int width;

@@ -44,7 +44,7 @@ public final class PartialSeries {
      */
     public void add(PartialSeries other) {
         if (other == this || other.units.size() != units.size()) {
-            throw new IllegalArgumentException("series can be added to others of the same query");
+            throw new IllegalArgumentException("only series of the same query can be merged");
         }
         for (int u = 0; u < units.size(); u++) {
             units.get(u).add(other.units.get(u));
@@ -85,7 +85,7 @@ public final class PartialSeries {
             }
             out.flush();
         } catch (IOException e) {
-            throw new UncheckedIOException("an array takes all bytes", e);
+            throw new UncheckedIOException("writing to memory failed", e);
         }
         return bytes.toByteArray();
     }

@@ -14,7 +14,7 @@ final class SparseRow {
     /** Heap bytes for each cell, filled or not. */
     static final int CELL_BYTES = Integer.BYTES + Double.BYTES;
 
-    /** How a row is encoded: as what is not empty, or whole; as doubles, or as small integers. */
+    /** How a row is encoded: sparse or dense; as doubles, or as small integers. */
     private static final int SPARSE_DOUBLES = 0;
 
     private static final int SPARSE_INTEGERS = 1;
@@ -36,7 +36,7 @@ final class SparseRow {
         values = new double[width];
     }
 
-    /** Becomes the cells from {@code row[from]} on that are not 0. */
+    /** Loads the cells from {@code row[from]} on that are not 0. */
     void setNonZero(double[] row, int from) {
         size = 0;
         for (int cell = 0; cell < cells.length; cell++) {
@@ -56,7 +56,7 @@ final class SparseRow {
         }
     }
 
-    /** Becomes the cells from {@code row[from]} on that are not NaN. */
+    /** Loads the cells from {@code row[from]} on that are not NaN. */
     void setNumbers(double[] row, int from) {
         size = 0;
         for (int cell = 0; cell < cells.length; cell++) {
@@ -105,7 +105,7 @@ final class SparseRow {
         }
     }
 
-    /** Becomes what {@link #write} wrote of a row as wide as this. */
+    /** Reads a row of this width that {@link #write} encoded. */
     void read(CodedInputStream in) throws IOException {
         int width = cells.length;
         int form = in.readRawByte();

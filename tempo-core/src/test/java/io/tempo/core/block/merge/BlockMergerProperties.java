@@ -46,7 +46,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
-/** A merged block says what a block says that was written from all spans at once. */
+/** A merged block equals a block that was written from all spans at once. */
 class BlockMergerProperties {
 
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
@@ -235,7 +235,7 @@ class BlockMergerProperties {
         return found;
     }
 
-    /** What a block says of each trace; the place of spans in the tree is checked on the way. */
+    /** The stored summary of each trace; the place of spans in the tree is checked on the way. */
     private static Map<TraceId, List<String>> contents(BlockReader reader) throws IOException {
         Map<TraceId, List<String>> contents = new TreeMap<>();
         for (int g = 0; g < reader.rowGroupCount(); g++) {
@@ -256,7 +256,7 @@ class BlockMergerProperties {
         return contents;
     }
 
-    /** What is said of a trace as a whole; with several roots, any of them may be named. */
+    /** The trace-level columns; with several roots, any of them may be named. */
     private static String trace(List<String> texts) {
         long roots = texts.stream().filter(s -> s.contains("SPAN_PARENT_ID=0 ")).count();
         String trace = texts.getFirst();

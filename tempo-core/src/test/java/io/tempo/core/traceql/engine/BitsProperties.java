@@ -11,7 +11,7 @@ import net.jqwik.api.constraints.IntRange;
 import java.util.Random;
 import java.util.stream.IntStream;
 
-/** What works on words of bits agrees with a loop over single ones. */
+/** Operations on words of bits agree with a loop over single ones. */
 class BitsProperties {
 
     private static Bits some(Random random, int size) {

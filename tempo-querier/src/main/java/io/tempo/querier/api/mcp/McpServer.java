@@ -176,7 +176,7 @@ public final class McpServer<C> {
                     RpcException.INVALID_REQUEST, "several messages at once are not supported");
         }
         if (request == null || !request.isObject()) {
-            throw new RpcException(RpcException.INVALID_REQUEST, "the message is no JSON object");
+            throw new RpcException(RpcException.INVALID_REQUEST, "the message is not a JSON object");
         }
         return request;
     }
