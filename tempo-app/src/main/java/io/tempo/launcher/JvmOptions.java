@@ -108,7 +108,7 @@ record JvmOptions(List<String> given, List<String> inherited) {
                 return true;
             }
         }
-        return !arguments.isEmpty() && arguments.get(0).matches("query|redact|help");
+        return !arguments.isEmpty() && arguments.get(0).matches("query|redact|token|help");
     }
 
     /** The defaults, then the given options, for these arguments of the application. */

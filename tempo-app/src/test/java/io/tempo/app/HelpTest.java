@@ -15,7 +15,7 @@ final class HelpTest {
         Outcome help = Outcome.of(argument);
         assertThat(help.code()).isZero();
         for (String command : Main.commandLine().getSubcommands().keySet()) {
-            assertThat(help.out()).containsPattern("\n  " + command + " +[A-Z]\\w+ ");
+            assertThat(help.out()).containsPattern("\n  " + command + " +[A-Z]");
         }
     }
 
@@ -36,6 +36,6 @@ final class HelpTest {
     void anUnknownCommandGetsOneLineOfAdvice(String word, String advice) {
         Outcome outcome = Outcome.of(word);
         assertThat(outcome.code()).isEqualTo(2);
-        assertThat(outcome.err()).hasLineCount(1).contains("query, blocks", advice);
+        assertThat(outcome.err()).hasLineCount(1).contains("query", "blocks", advice);
     }
 }

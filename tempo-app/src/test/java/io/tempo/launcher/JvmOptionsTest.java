@@ -80,6 +80,13 @@ final class JvmOptionsTest {
     }
 
     @Test
+    void theDemoIsAServer() {
+        JvmOptions options = given("-Xmx2g");
+        assertThat(options.forImage(List.of("demo"), true))
+                .isEqualTo(options.forImage(SERVER, true));
+    }
+
+    @Test
     void commandsInTheImageFitBesideAServer() {
         JvmOptions server = given("-Xmx9g");
         assertThat(server.forImage(List.of("-health"), true))
