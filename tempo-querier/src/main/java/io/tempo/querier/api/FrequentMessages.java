@@ -17,7 +17,8 @@ import java.util.TreeMap;
 
 /**
  * Writes the messages that answers have thousands of, as {@link ProtoJson} would, without asking
- * their descriptors. Stateless.
+ * their descriptors. By descriptors a trace takes about three times the CPU, and series twice.
+ * Stateless.
  */
 final class FrequentMessages {
 

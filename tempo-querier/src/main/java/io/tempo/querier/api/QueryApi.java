@@ -5,6 +5,9 @@ import com.linecorp.armeria.common.encoding.StreamEncoderFactory;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.encoding.EncodingService;
+import com.linecorp.armeria.server.grpc.GrpcService;
+import com.linecorp.armeria.server.grpc.GrpcServiceBuilder;
+import io.grpc.ServerServiceDefinition;
 
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
@@ -107,10 +110,13 @@ public final class QueryApi implements AutoCloseable {
      * @param prefix as of {@link #register}: browsers find it there, too
      */
     public void registerStreams(ServerBuilder server, String prefix) {
-        LazyGrpcService.register(server, streaming, "");
+        ServerServiceDefinition methods = streaming.bindService();
+        GrpcServiceBuilder service =
+                GrpcService.builder().jsonMarshallerFactory(StrictJson::of).addService(methods);
         if (!prefix.isEmpty()) {
-            LazyGrpcService.register(server, streaming, prefix);
+            service.addService(prefix + "/" + methods.getServiceDescriptor().getName(), methods);
         }
+        server.service(service.build(), Access.READ);
     }
 
     private void add(ServerBuilder server, String path, ApiHandler.Endpoint endpoint) {
