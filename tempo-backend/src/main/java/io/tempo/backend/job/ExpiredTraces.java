@@ -1,6 +1,6 @@
 package io.tempo.backend.job;
 
-import io.tempo.core.block.merge.TraceFilter;
+import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.search.MatchingTraces;
 
@@ -30,7 +30,7 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
     }
 
     @Override
-    public TraceFilter filter(Lists lists) {
+    public DropFilter filter(Lists lists) {
         List<MatchingTraces> queries = new ArrayList<>();
         for (Rule rule : rules) {
             queries.add(MatchingTraces.of(TraceSelector.parse(rule.query)));

@@ -1,6 +1,6 @@
 package io.tempo.backend.job;
 
-import io.tempo.core.block.merge.TraceFilter;
+import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.model.TraceId;
 
 import java.io.IOException;
@@ -22,7 +22,7 @@ public record FoundTraces(List<UUID> lists) implements TraceChoice {
     }
 
     @Override
-    public TraceFilter filter(Lists reader) throws IOException {
+    public DropFilter filter(Lists reader) throws IOException {
         Set<TraceId> ids = new HashSet<>();
         for (UUID list : lists) {
             ids.addAll(reader.read(list));

@@ -1,6 +1,6 @@
 package io.tempo.backend.job;
 
-import io.tempo.core.block.merge.TraceFilter;
+import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.model.TraceId;
 
 import java.io.IOException;
@@ -22,5 +22,5 @@ public sealed interface TraceChoice permits TraceSelector, ExpiredTraces, FoundT
      * @throws IOException if a list cannot be read
      * @throws IllegalArgumentException if a query is not understood
      */
-    TraceFilter filter(Lists lists) throws IOException;
+    DropFilter filter(Lists lists) throws IOException;
 }

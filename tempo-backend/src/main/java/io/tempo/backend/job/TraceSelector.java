@@ -1,7 +1,7 @@
 package io.tempo.backend.job;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.block.merge.TraceFilter;
+import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.TraceId;
@@ -89,7 +89,7 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
     }
 
     @Override
-    public TraceFilter filter(Lists lists) {
+    public DropFilter filter(Lists lists) {
         long start = from == null ? 0 : nanos(from);
         long end = to == null ? Long.MAX_VALUE : nanos(to);
         if (query != null) {

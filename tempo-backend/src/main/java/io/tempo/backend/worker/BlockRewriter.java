@@ -11,7 +11,7 @@ import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.block.merge.DamagedInputException;
-import io.tempo.core.block.merge.TraceFilter;
+import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.config.BlockConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -113,19 +113,19 @@ public final class BlockRewriter {
         }
     }
 
-    private TraceFilter filter(BlockJob job, TraceChoice traces) throws IOException {
+    private DropFilter filter(BlockJob job, TraceChoice traces) throws IOException {
         return traces.filter(list -> TraceList.read(store, job.tenant(), list, job.inputs()));
     }
 
     /** Writes the new block; {@code filter} is null if all traces stay. */
-    private BlockJobResult merge(BlockJob job, List<BlockReader> inputs, TraceFilter filter)
+    private BlockJobResult merge(BlockJob job, List<BlockReader> inputs, DropFilter filter)
             throws IOException {
         BlockMerger.Merged merged = new BlockMerger(spec(job), filter, store::create).merge(inputs);
         metrics.rewritten(job, merged);
         return new BlockJobResult.Rewritten(merged.meta());
     }
 
-    private BlockJobResult drop(BlockJob job, List<BlockReader> inputs, TraceFilter filter)
+    private BlockJobResult drop(BlockJob job, List<BlockReader> inputs, DropFilter filter)
             throws IOException {
         if (inputs.size() > 1) {
             return merge(job, inputs, filter);
@@ -136,7 +136,7 @@ public final class BlockRewriter {
                 : counted;
     }
 
-    private static BlockJobResult count(List<BlockReader> inputs, TraceFilter filter) {
+    private static BlockJobResult count(List<BlockReader> inputs, DropFilter filter) {
         long found = 0;
         for (BlockReader input : inputs) {
             try {
@@ -150,7 +150,7 @@ public final class BlockRewriter {
     }
 
     private BlockJobResult search(
-            BlockJob job, List<BlockReader> inputs, TraceFilter filter, List<BlockMeta> others)
+            BlockJob job, List<BlockReader> inputs, DropFilter filter, List<BlockMeta> others)
             throws IOException {
         List<TraceId> found = new ArrayList<>();
         for (BlockReader input : inputs) {
@@ -167,7 +167,7 @@ public final class BlockRewriter {
         return new BlockJobResult.Unchanged(found.size());
     }
 
-    private static long count(BlockReader input, TraceFilter filter) throws IOException {
+    private static long count(BlockReader input, DropFilter filter) throws IOException {
         long found = 0;
         for (int group = 0; group < input.rowGroupCount(); group++) {
             if (Thread.interrupted()) {

@@ -3,7 +3,7 @@ package io.tempo.backend.worker;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
-import io.tempo.core.block.merge.TraceFilter;
+import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.columns.SpanCopier;
@@ -30,7 +30,7 @@ final class RedactionSearch {
     private static final int MOST_SPANS = 100_000;
 
     private final BlockStore store;
-    private final TraceFilter filter;
+    private final DropFilter filter;
     private final List<BlockMeta> others;
     private final List<TraceId> found = new ArrayList<>();
     private SpanColumnsBuilder together = new SpanColumnsBuilder();
@@ -39,7 +39,7 @@ final class RedactionSearch {
      * @param filter finds the traces
      * @param others blocks that may have other parts of them
      */
-    RedactionSearch(BlockStore store, TraceFilter filter, List<BlockMeta> others) {
+    RedactionSearch(BlockStore store, DropFilter filter, List<BlockMeta> others) {
         this.store = store;
         this.filter = filter;
         this.others = others;

@@ -111,7 +111,7 @@ final class AssembledTraces {
     }
 
     /** The traces that a filter drops, by their order among these. */
-    BitSet dropped(TraceFilter filter) throws IOException {
+    BitSet dropped(DropFilter filter) throws IOException {
         return filter.dropped(new SpanTable(traces.columns, traces.layout));
     }
 

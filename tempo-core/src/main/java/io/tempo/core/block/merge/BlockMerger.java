@@ -54,7 +54,7 @@ public final class BlockMerger {
     private static final int MOST_READ_AHEAD_BYTES = 8 << 20;
 
     private final BlockSpec spec;
-    private final TraceFilter filter;
+    private final DropFilter filter;
     private final Output output;
     private final long memoryBytes;
     private final BlockSchema schema;
@@ -71,7 +71,7 @@ public final class BlockMerger {
      * @param memoryBytes heap that a merge may take, about; with less, row groups get smaller. A
      *     single trace that needs more takes what it needs
      */
-    public BlockMerger(BlockSpec spec, TraceFilter filter, Output output, long memoryBytes) {
+    public BlockMerger(BlockSpec spec, DropFilter filter, Output output, long memoryBytes) {
         this.spec = requireNonNull(spec, "spec");
         requireNonNull(spec.lineage(), "lineage");
         this.filter = filter;
@@ -82,7 +82,7 @@ public final class BlockMerger {
     }
 
     /** Likewise, with {@link #DEFAULT_MEMORY_BYTES}. */
-    public BlockMerger(BlockSpec spec, TraceFilter filter, Output output) {
+    public BlockMerger(BlockSpec spec, DropFilter filter, Output output) {
         this(spec, filter, output, DEFAULT_MEMORY_BYTES);
     }
 

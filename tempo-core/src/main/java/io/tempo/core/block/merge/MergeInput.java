@@ -25,7 +25,7 @@ final class MergeInput {
 
     private final BlockReader reader;
     private final BlockSchema merged;
-    private final TraceFilter filter;
+    private final DropFilter filter;
     private final boolean hasSameColumns;
     private final RowGroupCopier copier;
 
@@ -44,7 +44,7 @@ final class MergeInput {
      * @param merged its columns
      * @param filter selects the traces to drop; null keeps all
      */
-    MergeInput(BlockReader reader, BlockSpec spec, BlockSchema merged, TraceFilter filter) {
+    MergeInput(BlockReader reader, BlockSpec spec, BlockSchema merged, DropFilter filter) {
         this.reader = reader;
         this.merged = merged;
         this.filter = filter;

@@ -65,7 +65,7 @@ class BlockMergerProperties {
         Random random = new Random(seed);
         List<Input> inputs = inputs(random);
         BlockSpec spec = spec(random);
-        TraceFilter filter = random.nextInt(3) == 0 ? BlockMergerProperties::withErrors : null;
+        DropFilter filter = random.nextInt(3) == 0 ? BlockMergerProperties::withErrors : null;
         Input expected = allAtOnce(inputs, spec, filter);
 
         MemoryBlock output = new MemoryBlock();
@@ -183,7 +183,7 @@ class BlockMergerProperties {
     }
 
     /** Null if no trace stays. */
-    private static Input allAtOnce(List<Input> inputs, BlockSpec spec, TraceFilter filter)
+    private static Input allAtOnce(List<Input> inputs, BlockSpec spec, DropFilter filter)
             throws IOException {
         SpanColumnsBuilder builder = new SpanColumnsBuilder();
         for (Input input : inputs) {

@@ -191,7 +191,7 @@ class BlockMergerTest {
         assertThatThrownBy(() -> merge(inputs, null)).isInstanceOf(InterruptedIOException.class);
     }
 
-    private Merged merge(List<BlockReader> inputs, TraceFilter filter) throws IOException {
+    private Merged merge(List<BlockReader> inputs, DropFilter filter) throws IOException {
         List<BlockMeta> metas = inputs.stream().map(BlockReader::meta).toList();
         BlockSpec spec =
                 BlockSpec.of(UUID.randomUUID(), "t", BlockVersion.VPARQUET5)

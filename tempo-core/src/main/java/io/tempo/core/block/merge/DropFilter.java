@@ -7,7 +7,7 @@ import java.util.BitSet;
 
 /** Selects the traces to drop when a block is merged or rewritten. For one thread. */
 @FunctionalInterface
-public interface TraceFilter {
+public interface DropFilter {
 
     /**
      * The traces of a table to drop, by their index in it.
