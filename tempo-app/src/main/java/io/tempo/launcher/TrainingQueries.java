@@ -31,6 +31,7 @@ final class TrainingQueries {
                     "{ status = error && duration > 100ms }",
                     "{ .http.response.status_code = 500 } | select(span.url.path)",
                     "{ resource.service.name =~ \".*a\" } >> { kind = client }",
+                    "{ span.url.path =~ \"(?i).*/(cart|orders)/[0-9]+\" }",
                     "{ event:name = \"exception\" } | count() > 1");
 
     private static final List<String> METRICS =
