@@ -9,6 +9,14 @@ interface Report {
   /** The reason if the process is not ready. */
   unready: string;
   parts: [name: string, state: string, reason: string][];
+  /** Absent without `peers.enabled`. */
+  peers?: Peers;
+}
+
+/** As `/status/peers` gives them. */
+interface Peers {
+  problem?: string;
+  instances: { name: string; address: string; state: string; log: string; version: string; problem: string }[];
 }
 
 const AGAIN_MILLIS = 5000;
@@ -30,7 +38,37 @@ async function report(): Promise<Report> {
   // A heading, the names of the columns, then a row for each part; columns are apart by two blanks or more.
   const rows = services.trim().split('\n').slice(2);
   const parts = rows.map((row) => row.trim().split(/\s{2,}/)).map(([name = '', state = '', reason = '']): Report['parts'][0] => [name, state, reason]);
-  return { version: build.buildVersion ?? '', unready, parts };
+  const peers = parts.some(([name]) => name === 'peers') ? await askPeers() : undefined;
+  return { version: build.buildVersion ?? '', unready, parts, peers };
+}
+
+async function askPeers(): Promise<Peers> {
+  return (await ask(rootAddress('status/peers'), { headers: { Accept: 'application/json' } })).json();
+}
+
+function Instances({ peers }: { peers: Peers }) {
+  return (
+    <>
+      <h2>Instances</h2>
+      {peers.problem && <p>{`Answers are partial: ${peers.problem}`}</p>}
+      <table class="instances">
+        <tbody>
+          {peers.instances.map(({ name, state, address, log, version, problem }) => (
+            <tr>
+              <th scope="row">
+                {name}
+                <small>{`${address}, version ${version}, log: ${log}`}</small>
+              </th>
+              <td class={state === 'missing' || problem ? 'wrong' : 'fine'}>
+                {state === 'self' ? 'this instance' : state}
+                {problem && `, unreachable: ${problem}`}
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </>
+  );
 }
 
 /** Whether the server is well, and how it is configured. */
@@ -69,6 +107,7 @@ export function Status() {
           <h1 class={state.unready ? 'unready' : 'ready'}>{state.unready ? 'Not ready' : 'Ready'}</h1>
           {state.unready && <pre>{state.unready}</pre>}
           <p>{`Version ${state.version}`}</p>
+          {state.peers && <Instances peers={state.peers} />}
           <h2>Parts of this process</h2>
           <table>
             <tbody>

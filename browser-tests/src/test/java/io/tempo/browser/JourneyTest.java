@@ -158,6 +158,16 @@ class JourneyTest {
     }
 
     @Test
+    void theStatusShowsTheInstances(Browser browser, @TempDir Path others) throws Exception {
+        try (RunningTempo peer = new RunningTempo(others, "peers: {enabled: true}")) {
+            browser.open(peer.address("/"));
+            browser.click("nav a", "Status");
+            browser.see(".instances td", "this instance");
+            browser.see(".instances small", "log: local");
+        }
+    }
+
+    @Test
     void allViewsFitANarrowScreen(Browser browser) {
         browser.size(320, 640);
         try {

@@ -95,15 +95,21 @@ public final class Distributor {
         RateLimiter limiter =
                 limiters.computeIfAbsent(
                         tenant, t -> new RateLimiter(System::nanoTime, limit.burstBytes()));
-        if (limiter.tryAcquire(bytes, limit.rateBytes(), limit.burstBytes())) {
+        if (limiter.tryAcquire(bytes, limit.ownRateBytes(), limit.burstBytes())) {
             return;
         }
         metrics.discarded(tenant, "rate_limited", spans);
         boolean retry = limit.retryInfo() && !retryAfter.isZero();
         throw new RequestException(
                 Status.Code.RESOURCE_EXHAUSTED,
-                "RATE_LIMITED: tenant %s has sent more than its %d bytes a second (ingestion.rate_limit_bytes), and this request has %d bytes. Send it again later, send less, or raise the limit"
-                        .formatted(tenant, limit.rateBytes(), bytes),
+                "RATE_LIMITED: tenant %s has sent more than its %d bytes a second (ingestion.rate_limit_bytes%s), and this request has %d bytes. Send it again later, send less, or raise the limit"
+                        .formatted(
+                                tenant,
+                                limit.ownRateBytes(),
+                                limit.sharedBy() > 1
+                                        ? ", divided among " + limit.sharedBy() + " distributors"
+                                        : "",
+                                bytes),
                 retry ? retryAfter : null);
     }
 

@@ -6,5 +6,17 @@ package io.tempo.distributor;
  * @param rateBytes bytes a second
  * @param burstBytes most bytes at once
  * @param retryInfo whether a refusal tells the client when to try again
+ * @param sharedBy distributors that divide the rate equally, at least 1; each has the whole burst
  */
-public record IngestionLimits(long rateBytes, long burstBytes, boolean retryInfo) {}
+public record IngestionLimits(long rateBytes, long burstBytes, boolean retryInfo, int sharedBy) {
+
+    /** Limits that each distributor applies in full. */
+    public IngestionLimits(long rateBytes, long burstBytes, boolean retryInfo) {
+        this(rateBytes, burstBytes, retryInfo, 1);
+    }
+
+    /** The bytes a second that this distributor allows. */
+    long ownRateBytes() {
+        return Math.ceilDiv(rateBytes, sharedBy);
+    }
+}

@@ -16,10 +16,6 @@ import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.livestore.Segment.CutReason;
 import io.tempo.livestore.wal.WalFile;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -34,6 +30,9 @@ import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Takes spans, shows them to queries at once, and turns them into blocks; see the package.
@@ -62,6 +61,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     private final LiveTenants tenants;
     private final DiskGuard disk;
     private final Capacity capacity;
+    private final Sharing sharing;
 
     private volatile Recovery recovery;
     private DirectoryLock directoryLock;
@@ -82,7 +82,16 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             WalFile.Factory walFiles,
             LocalBlocks.ObjectStores localObjects,
             DiskGuard.FreeSpace usableDiskBytes,
-            boolean timers) {}
+            boolean timers) {
+
+        static Seams real(LiveStoreSettings settings, boolean timers) {
+            return new Seams(
+                    WalFile::create,
+                    LocalObjectStore::new,
+                    DiskGuard.FreeSpace.of(settings.walPath()),
+                    timers);
+        }
+    }
 
     /**
      * @param backend where finished blocks are copied to; empty if others make the blocks, and
@@ -94,17 +103,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             Optional<Backend> backend,
             Clock clock,
             MeterRegistry registry) {
-        this(
-                settings,
-                policy,
-                backend,
-                clock,
-                registry,
-                new Seams(
-                        WalFile::create,
-                        LocalObjectStore::new,
-                        DiskGuard.FreeSpace.of(settings.walPath()),
-                        true));
+        this(settings, policy, backend, clock, registry, Seams.real(settings, true));
     }
 
     LiveStore(
@@ -114,6 +113,18 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             Clock clock,
             MeterRegistry registry,
             Seams seams) {
+        this(settings, policy, backend, clock, registry, seams, Sharing.NONE);
+    }
+
+    LiveStore(
+            LiveStoreSettings settings,
+            TenantPolicy policy,
+            Optional<Backend> backend,
+            Clock clock,
+            MeterRegistry registry,
+            Seams seams,
+            Sharing sharing) {
+        this.sharing = sharing;
         this.settings = settings;
         this.backend = backend;
         this.localObjects = seams.localObjects();
@@ -131,11 +142,13 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                 new LiveTenants(
                         context,
                         tenant ->
-                                new OwnLog.Files(
-                                        seams.walFiles(),
-                                        settings.walPath(),
+                                sharing.logs(
                                         tenant,
-                                        finishedLogs));
+                                        new OwnLog.Files(
+                                                seams.walFiles(),
+                                                settings.walPath(),
+                                                tenant,
+                                                finishedLogs)));
         this.disk = new DiskGuard(seams.usableDiskBytes(), reserve);
         this.capacity = new Capacity(context, tenants);
         context.metrics().watch(tasks, context.memory());
@@ -262,9 +275,21 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
 
     @Override
     public RecentView open(TenantId tenant) {
+        return open(tenant, block -> false, List.of());
+    }
+
+    /**
+     * A view without the blocks that a query reads from object storage.
+     *
+     * @param doubts further reasons to report the view as incomplete
+     */
+    RecentView open(TenantId tenant, Predicate<UUID> stored, List<String> doubts) {
         // Asked first: a segment that is replayed in between is reported as missing, not lost.
-        List<String> missing = recovery == null ? List.of() : recovery.missing(tenant);
-        return tenants.open(tenant, block -> false, missing);
+        List<String> missing = new ArrayList<>(doubts);
+        if (recovery != null) {
+            missing.addAll(recovery.missing(tenant));
+        }
+        return tenants.open(tenant, stored, missing);
     }
 
     @Override
@@ -280,7 +305,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         tenants.sweep(now);
         Instant oldest = oldestKept(now);
         for (LiveTenant tenant : tenants.all()) {
-            letGoOld(tenant, oldest, now);
+            letGo(tenant, block -> sharing.releases(block, oldest, now), now);
             blocks.reclaim(tenant, now);
         }
         makeRoom();
@@ -333,7 +358,12 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         UUID id = block.blockId();
         long start = System.nanoTime();
         try {
-            to.store().copyFrom(blocks.folder(tenant.id(), id), tenant.id(), id);
+            to.store()
+                    .copyFrom(
+                            blocks.folder(tenant.id(), id),
+                            tenant.id(),
+                            id,
+                            () -> sharing.commit(tenant.id(), block.meta()));
             to.list().add(tenant.id(), block.meta());
             Instant now = context.clock().instant();
             blocks.markFlushed(tenant.id(), id, now);
@@ -378,10 +408,10 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         return Collections.max(List.of(oldest, completed.get(surplus)));
     }
 
-    private void letGoOld(LiveTenant tenant, Instant oldest, Instant now) {
+    private void letGo(LiveTenant tenant, Predicate<LocalBlock> due, Instant now) {
         for (LocalBlock block : tenant.blocks().all()) {
             boolean free = backend.isEmpty() || tenant.blocks().isCopied(block);
-            if (!free || !block.completedAt.isBefore(oldest)) {
+            if (!free || !due.test(block)) {
                 continue;
             }
             try {
@@ -438,10 +468,10 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         Optional<LiveTenant> live = tenants.find(tenant);
         if (live.isPresent()) {
             Instant now = context.clock().instant();
-            letGoOld(live.get(), until.plusNanos(1), now);
+            letGo(live.get(), block -> sharing.purges(block, until), now);
             blocks.deleteUnused(live.get(), now, now);
             for (LocalBlock block : live.get().blocks().all()) {
-                if (!block.completedAt.isAfter(until)) {
+                if (sharing.purges(block, until)) {
                     return Optional.of(blocks.folder(tenant, block.blockId()));
                 }
             }
@@ -464,6 +494,16 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             tenant.blocks().all().forEach(block -> block.retry.hurry());
         }
         submitDue();
+    }
+
+    /** Cuts a tenant's head as if it were old, so that growing traces are carried over. */
+    void cutHead(TenantId id) {
+        tenants.find(id)
+                .ifPresent(
+                        tenant -> {
+                            tenant.cut(CutReason.MAX_BLOCK_DURATION);
+                            submitDue(tenant);
+                        });
     }
 
     /** Waits until no block is being written or copied, or is due to be. */

@@ -34,7 +34,7 @@ final class LocalBlock {
     final Retry retry = new Retry();
 
     /** When it was copied to object storage; null before. */
-    Instant copiedAt;
+    volatile Instant copiedAt;
 
     /** Views that show it. */
     int views;

@@ -99,10 +99,7 @@ final class LocalBlocks implements AutoCloseable {
             DedicatedColumnChoice choice,
             Instant now)
             throws IOException {
-        List<DedicatedColumn> configured = policy.dedicatedColumns(tenant);
-        List<DedicatedColumn> dedicated =
-                configured.isEmpty() ? choice.of(settings.blockVersion(), columns) : configured;
-        try (BlockWriter block = store.create(spec(tenant, segment, dedicated))) {
+        try (BlockWriter block = store.create(spec(settings, policy, tenant, segment, choice))) {
             block.add(new SortedTraces(columns, layout));
             BlockMeta meta = block.finish();
             block.publish();
@@ -117,7 +114,18 @@ final class LocalBlocks implements AutoCloseable {
         }
     }
 
-    private BlockSpec spec(TenantId tenant, Segment segment, List<DedicatedColumn> dedicated) {
+    /** Describes the block of a segment. */
+    static BlockSpec spec(
+            LiveStoreSettings settings,
+            TenantPolicy policy,
+            TenantId tenant,
+            Segment segment,
+            DedicatedColumnChoice choice) {
+        List<DedicatedColumn> configured = policy.dedicatedColumns(tenant);
+        List<DedicatedColumn> dedicated =
+                configured.isEmpty()
+                        ? choice.of(settings.blockVersion(), segment.columns())
+                        : configured;
         return new BlockSpec(
                         segment.blockId,
                         tenant.value(),

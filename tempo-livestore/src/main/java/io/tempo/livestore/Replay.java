@@ -169,6 +169,16 @@ final class Replay {
         if (batch == null) {
             return;
         }
+        append(segment, parsed, batch, elsewhere);
+    }
+
+    /**
+     * Appends the spans of a record to a segment.
+     *
+     * @param elsewhere traces that were carried over to another segment, and are left out
+     */
+    static void append(
+            Segment segment, SegmentRecord parsed, SpanBatch batch, Set<TraceId> elsewhere) {
         switch (parsed) {
             case SegmentRecord.Pushed p -> {
                 int[] leftOut = leftOut(batch, p.refusedSpans(), elsewhere);

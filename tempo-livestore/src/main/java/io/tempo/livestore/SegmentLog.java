@@ -12,13 +12,13 @@ import java.util.UUID;
 
 /**
  * The durable copy of a segment's spans until they are in a block: the segment's own write-ahead
- * log, or a section of the span log. Appends are guarded by the tenant's lock; all else is
- * thread-safe.
+ * log, its records in the log in the bucket, or a section of the span log. Appends are guarded by
+ * the tenant's lock; all else is thread-safe.
  */
-sealed interface SegmentLog permits OwnLog, SectionLog {
+sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog {
 
     /** Gives the heads of one tenant their logs. Thread-safe. */
-    sealed interface Source permits OwnLog.Files, SectionLog {
+    sealed interface Source permits OwnLog.Files, SectionLog, BucketSegmentLog.Heads {
 
         /** A request's checksum for the log. It is slow, so compute it outside locks. */
         int checksum(SpanBatch batch);

@@ -74,6 +74,7 @@ public final class MetricsGenerator implements AutoCloseable {
 
     private final Thread ticker =
             Thread.ofPlatform().daemon().name("metrics-collector").unstarted(this::run);
+    private volatile String instanceSuffix = "";
     private long configuredMillis;
     private long warnedMillis;
 
@@ -116,6 +117,14 @@ public final class MetricsGenerator implements AutoCloseable {
         this.memory = new MemoryBudget(memoryBytes);
         this.clock = clock;
         this.meters = meters;
+    }
+
+    /**
+     * Appends a text to the label {@code __metrics_gen_instance}, so that instances with the same
+     * {@code instance_id} write different series. Call it before the first spans are added.
+     */
+    public void distinguishBy(String suffix) {
+        instanceSuffix = suffix;
     }
 
     /**
@@ -224,7 +233,7 @@ public final class MetricsGenerator implements AutoCloseable {
 
     private RegistrySettings common(TenantId tenant) {
         Map<String, String> labels = new HashMap<>(config.registry().externalLabels());
-        labels.put("__metrics_gen_instance", config.instanceId());
+        labels.put("__metrics_gen_instance", config.instanceId() + instanceSuffix);
         if (!config.registry().injectTenantIdAs().isEmpty()) {
             labels.put(config.registry().injectTenantIdAs(), tenant.value());
         }

@@ -84,15 +84,15 @@ public final class PartitionReader {
         }
         try (PartitionViews views = PartitionViews.open(recent, job.tenant(), scope)) {
             JobResult result = run(job, views, control);
-            if (!isTooOld(job.task(), views.lag())) {
-                return new Outcome(result, Duration.ZERO);
-            }
-            lagged.increment();
             List<String> unreadable = new ArrayList<>(result.work().unreadable());
-            unreadable.add(scope.name() + ": its live-store is " + words(views.lag()) + " behind");
+            unreadable.addAll(views.missing());
+            Duration lag = isTooOld(job.task(), views.lag()) ? views.lag() : Duration.ZERO;
+            if (!lag.isZero()) {
+                lagged.increment();
+                unreadable.add(scope.name() + ": its live-store is " + words(lag) + " behind");
+            }
             return new Outcome(
-                    new JobResult(result.answer(), result.work().withUnreadable(unreadable)),
-                    views.lag());
+                    new JobResult(result.answer(), result.work().withUnreadable(unreadable)), lag);
         }
     }
 

@@ -48,6 +48,11 @@ final class PartitionViews implements AutoCloseable {
         return lag;
     }
 
+    /** As {@link RecentView#missing}. */
+    List<String> missing() {
+        return views.stream().flatMap(view -> view.missing().stream()).toList();
+    }
+
     /** The earliest {@link RecentView#moment}. */
     long moment() {
         return views.stream().mapToLong(RecentView::moment).min().orElseThrow();

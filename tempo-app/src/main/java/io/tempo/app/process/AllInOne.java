@@ -4,7 +4,6 @@ import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.backend.scheduler.RetentionPolicy;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageConfig;
-import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
@@ -12,12 +11,6 @@ import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.livestore.LiveStore;
 import io.tempo.livestore.LiveStoreSettings;
-import io.tempo.querier.Querier;
-import io.tempo.querier.TableMemory;
-import io.tempo.querier.frontend.FrontendMetrics;
-import io.tempo.querier.frontend.JobQueue;
-import io.tempo.querier.frontend.LocalWorkers;
-import io.tempo.querier.frontend.RecentSource;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,42 +36,34 @@ final class AllInOne implements Composition {
         BlockStore store = StoredBlocks.open(shell);
         location = store.objects().location();
         BlockList blocks = new BlockList(shell.clock());
+        // Peers list the blocks themselves: an index may lack those of a member that has left.
+        boolean peers = config.peers().enabled();
         BlockListPoller poller =
-                StoredBlocks.poll(shell, store, blocks, false, this::looksAfterBlocks);
-        LiveStore liveStore =
-                new LiveStore(
-                        LiveStoreSettings.of(
-                                config.liveStore(),
-                                config.storage().trace().block(),
-                                shell.memory().liveColumnsBytes()),
-                        shell.tenants(),
-                        Optional.of(new LiveStore.Backend(store, blocks)),
-                        shell.clock(),
-                        shell.metrics());
-        FrontendMetrics metrics = new FrontendMetrics(shell.metrics());
-        JobQueue queue = new JobQueue(config.queryFrontend().maxOutstandingPerTenant(), metrics);
-        TableMemory tables =
-                new TableMemory(shell.memory().tableBytes(), liveStore::memoryBytes);
-        shell.serving(
-                "querier",
-                new LocalWorkers(
-                        queue,
-                        new Querier(store).with(tables),
-                        Runtime.getRuntime().availableProcessors()));
-        shell.serving("job-queue", queue);
-        FrontendApi.add(shell, new RecentSource.InProcess(liveStore), blocks, queue, metrics);
-        shell.intake("live-store", liveStore, liveStore::unreadyReason);
-        SpanSink sink = GeneratorPart.tap(shell, liveStore);
-        liveStore.start();
-        scheduler = BlockCare.scheduler(shell, store, blocks, poller, new LiveSpans(liveStore));
+                StoredBlocks.poll(shell, store, blocks, false, () -> peers || looksAfterBlocks());
+        LiveStoreSettings settings =
+                LiveStoreSettings.of(
+                        config.liveStore(),
+                        config.storage().trace().block(),
+                        shell.memory().liveColumnsBytes());
+        LiveStore.Backend backend = new LiveStore.Backend(store, blocks);
+        RecentParts recent =
+                peers
+                        ? new PeerParts(shell, settings, backend, poller)
+                        : new SingleProcessParts(shell, settings, backend);
+        scheduler = BlockCare.scheduler(shell, store, blocks, poller, recent.recentSpans());
         scheduler.start();
+        if (!peers) {
+            shell.serving(
+                    "second-writer-check",
+                    new SecondWriter(store.objects(), BlockCare.name(), scheduler::isActive));
+        }
         // The next start does what the worker has begun: this end must not wait for it.
         shell.intake(
                         "backend-worker",
                         BlockCare.worker(shell, store, scheduler, Duration.ZERO))
                 .start();
         shell.listen();
-        intake = Intake.start(shell, sink);
+        intake = Intake.start(shell, recent.start(), recent::distributors);
     }
 
     private boolean looksAfterBlocks() {

@@ -22,7 +22,7 @@ final class BlockCare {
     private BlockCare() {}
 
     /** Two processes never have the same name. */
-    private static String name() {
+    static String name() {
         return HostName.get() + "-" + ProcessHandle.current().pid();
     }
 

@@ -1,9 +1,11 @@
 package io.tempo.app.process;
 
+import io.tempo.core.config.RateStrategy;
+import io.tempo.core.ingest.kafka.DistributorGroup;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
-
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 
 /**
  * {@code -target=distributor}: from the receivers to the span log. Ready once the span log can be
@@ -19,7 +21,16 @@ final class DistributorProcess implements Composition {
         shell.intake("span-log", sink, () -> Optional.ofNullable(sink.unreadyReason()));
         shell.page(new PartitionPages(shell).written(sink));
         shell.listen();
-        intake = Intake.start(shell, sink);
+        intake = Intake.start(shell, sink, distributors(shell));
+    }
+
+    /** Distributors count each other only if they share rate limits. */
+    private static IntSupplier distributors(Shell shell) {
+        if (shell.config().overrides().defaults().ingestion().rateStrategy() == RateStrategy.LOCAL) {
+            return () -> 1;
+        }
+        DistributorGroup group = new DistributorGroup(shell.config().ingest().kafka());
+        return shell.intake("distributor-group", group)::count;
     }
 
     @Override

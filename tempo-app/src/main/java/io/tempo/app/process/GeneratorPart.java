@@ -19,11 +19,13 @@ final class GeneratorPart {
     /**
      * Lets a generator look at what a sink stores; before {@link Shell#listen}.
      *
+     * @param instanceSuffix see {@link MetricsGenerator#distinguishBy}
      * @return the sink to store to
      * @throws IOException naming what of the configuration cannot be used
      */
-    static SpanSink tap(Shell shell, SpanSink store) throws IOException {
+    static SpanSink tap(Shell shell, SpanSink store, String instanceSuffix) throws IOException {
         MetricsGenerator generator = start(shell);
+        generator.distinguishBy(instanceSuffix);
         return shell.intake(
                 "metrics-generator-input",
                 new SpanTap(store, generator, shell.memory().generatorInputBytes()));

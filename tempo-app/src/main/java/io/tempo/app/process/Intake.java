@@ -7,9 +7,9 @@ import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.distributor.Distributor;
 import io.tempo.distributor.Receivers;
-
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 
 /** The distributor: the configured receivers, and what they hand spans on to. */
 final class Intake {
@@ -22,13 +22,17 @@ final class Intake {
         this.grpcPort = grpcPort;
     }
 
-    /** Makes a distributor for a sink, and starts to receive. */
-    static Intake start(Shell shell, SpanSink sink) throws IOException {
+    /**
+     * Makes a distributor for a sink, and starts to receive.
+     *
+     * @param distributors how many share a global rate limit now
+     */
+    static Intake start(Shell shell, SpanSink sink, IntSupplier distributors) throws IOException {
         Config config = shell.config();
         Distributor distributor =
                 new Distributor(
                         sink,
-                        shell.tenants()::ingestionLimits,
+                        tenant -> shell.tenants().ingestionLimits(tenant, distributors),
                         config.distributor().retryAfterOnResourceExhausted(),
                         shell.metrics());
         Receivers receivers =

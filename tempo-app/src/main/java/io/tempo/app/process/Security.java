@@ -86,7 +86,8 @@ final class Security implements AutoCloseable {
         Target target = config.target();
         return switch (target) {
             case QUERY_FRONTEND, QUERIER, LIVE_STORE, BACKEND_SCHEDULER, BACKEND_WORKER -> true;
-            case ALL, DISTRIBUTOR, BLOCK_BUILDER, METRICS_GENERATOR -> false;
+            case ALL -> config.peers().enabled();
+            case DISTRIBUTOR, BLOCK_BUILDER, METRICS_GENERATOR -> false;
         };
     }
 

@@ -7,15 +7,16 @@ import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.DedicatedColumnConfig;
+import io.tempo.core.config.RateStrategy;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.distributor.IngestionLimits;
 import io.tempo.livestore.TenantPolicy;
 import io.tempo.querier.api.QueryLimits;
-
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntSupplier;
 
 /**
  * What a tenant may do, in the words of each component: its overrides, and what is configured for
@@ -31,12 +32,13 @@ record TenantSettings(
     /** How long blocks are kept of tenants whose limits do not say so. */
     static final String RETENTION = "backend_worker.compaction.block_retention";
 
-    IngestionLimits ingestionLimits(TenantId tenant) {
+    IngestionLimits ingestionLimits(TenantId tenant, IntSupplier distributors) {
         var ingestion = overrides.forTenant(tenant).ingestion();
         return new IngestionLimits(
                 ingestion.rateLimitBytes(),
                 ingestion.burstSizeBytes(),
-                ingestion.retryInfoEnabled());
+                ingestion.retryInfoEnabled(),
+                ingestion.rateStrategy() == RateStrategy.GLOBAL ? distributors.getAsInt() : 1);
     }
 
     QueryLimits queryLimits(TenantId tenant) {

@@ -1,7 +1,6 @@
 package io.tempo.core.storage;
 
 import io.tempo.core.parquet.RangeReader;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -166,7 +165,37 @@ public final class LocalObjectStore implements ObjectStore {
 
     @Override
     public String putIfAbsent(String key, byte[] content) throws IOException {
-        return putIf(null, key, content);
+        // A hard link needs no lock, which a stopped process would keep from all others.
+        Path target = path(key);
+        Path written = temporary();
+        try {
+            Files.write(written, content);
+            DurableFiles.force(written);
+            link(target, written);
+        } catch (FileSystemException | UnsupportedOperationException e) {
+            if (Files.isRegularFile(target)) {
+                throw new PreconditionFailedException(key);
+            }
+            return putIf(null, key, content); // The file system has no hard links.
+        } finally {
+            Files.deleteIfExists(written);
+        }
+        DurableFiles.forceDirectory(target.getParent());
+        return version(content);
+    }
+
+    private static void link(Path target, Path existing) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                DurableFiles.createDirectories(target.getParent());
+                Files.createLink(target, existing);
+                return;
+            } catch (NoSuchFileException pruned) {
+                if (attempt == 10) {
+                    throw pruned;
+                }
+            }
+        }
     }
 
     @Override

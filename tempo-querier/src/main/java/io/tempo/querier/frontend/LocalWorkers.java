@@ -18,11 +18,16 @@ public final class LocalWorkers implements AutoCloseable {
 
     /** Starts {@code width} workers. */
     public LocalWorkers(JobQueue queue, JobRunner runner, int width) {
+        this(queue, runner, width, width);
+    }
+
+    /** Starts {@code width} workers, of which {@code scans} may scan blocks at a time. */
+    public LocalWorkers(JobQueue queue, JobRunner runner, int width, int scans) {
         this.runner = runner;
         this.threads =
                 Executors.newFixedThreadPool(
                         width, Thread.ofPlatform().daemon().name("querier-", 0).factory());
-        this.connection = queue.connect(width, new Threads());
+        this.connection = queue.connect(width, scans, new Threads());
     }
 
     private final class Threads implements JobQueue.Worker {

@@ -1,7 +1,10 @@
 package io.tempo.querier.frontend;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
+import io.tempo.core.peers.Roster;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentPartitions;
@@ -9,7 +12,6 @@ import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.StoredBlocks;
-
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -33,6 +35,10 @@ record RecentPlaces(
 
     /** Of one job. If it is split, so many results may have to wait to be merged. */
     private static final int MOST_PARTITIONS = 32;
+
+    /** By identity of the list: sorting a day's block ids costs more than a small query. */
+    private static final Cache<TenantBlocks, StoredBlocks> STORED =
+            Caffeine.newBuilder().weakKeys().build();
 
     /** What a view has, and the blocks that it does not have. */
     static RecentPlaces of(RecentView view, TenantBlocks listed) {
@@ -82,6 +88,16 @@ record RecentPlaces(
                 List.of());
     }
 
+    /** All blocks, and of each instance's recent data what is not in them. */
+    static RecentPlaces of(Roster roster, TenantBlocks listed, Instant now) {
+        StoredBlocks stored = stored(listed, now.minus(RecentPartitions.KEPT_AT_MOST));
+        return new RecentPlaces(
+                List.of(),
+                roster.members().stream().map(peer -> new Scope.Partitions(peer, stored)).toList(),
+                listed.live(),
+                roster.doubt().stream().toList());
+    }
+
     /** The places of recent data alone: some of the parts, and all that the partitions have. */
     RecentPlaces onlyRecent(List<RecentPart> some) {
         return new RecentPlaces(
@@ -105,6 +121,10 @@ record RecentPlaces(
      * live ones, and those that were compacted for another reason.
      */
     private static StoredBlocks stored(TenantBlocks listed, Instant oldest) {
+        return STORED.get(listed, _ -> collectStored(listed, oldest));
+    }
+
+    private static StoredBlocks collectStored(TenantBlocks listed, Instant oldest) {
         Set<UUID> ids = new HashSet<>();
         listed.live().forEach(meta -> addIfRecent(meta, oldest, ids));
         listed.unmarked().forEach(meta -> addIfRecent(meta, oldest, ids));

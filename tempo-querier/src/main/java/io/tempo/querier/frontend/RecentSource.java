@@ -1,8 +1,8 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.ingest.kafka.PartitionOwnership;
+import io.tempo.core.peers.Roster;
 import io.tempo.core.recent.RecentData;
-
 import java.util.function.Supplier;
 
 /** Where a query-frontend's recent data is. */
@@ -17,4 +17,7 @@ public sealed interface RecentSource {
      * @param owners says how many partitions there are, and which may share a job
      */
     record Partitions(Supplier<PartitionOwnership> owners) implements RecentSource {}
+
+    /** In identical instances, this one included. */
+    record Peers(Supplier<Roster> roster) implements RecentSource {}
 }

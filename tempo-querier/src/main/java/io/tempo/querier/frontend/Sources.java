@@ -4,13 +4,13 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.peers.Roster;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Scope;
-
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,6 +46,13 @@ public final class Sources implements AutoCloseable {
     static Sources open(TenantId tenant, RecentSource recent, BlockList blocks, Instant now) {
         return switch (recent) {
             case RecentSource.InProcess local -> openHere(tenant, local, blocks);
+            case RecentSource.Peers peers -> {
+                // The roster first: the list then has the blocks of all members that have left.
+                Roster roster = peers.roster().get();
+                KnownBlocks known = blocks.known(tenant);
+                RecentPlaces places = RecentPlaces.of(roster, known.blocks(), now);
+                yield new Sources(tenant, known, places, Optional.empty());
+            }
             case RecentSource.Partitions partitions -> {
                 KnownBlocks known = blocks.known(tenant);
                 TenantBlocks listed = known.blocks();

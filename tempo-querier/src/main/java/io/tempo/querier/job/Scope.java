@@ -1,12 +1,13 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.peers.Member;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
-
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -58,8 +59,10 @@ public sealed interface Scope {
      * @param numbers at least one
      * @param stored blocks that the query reads from object storage, or that were compacted into
      *     such: what is in them is left out
+     * @param peer the instance whose recent data this is, as its only partition; empty with Kafka
      */
-    record Partitions(List<Integer> numbers, StoredBlocks stored) implements Scope {
+    record Partitions(List<Integer> numbers, StoredBlocks stored, Optional<Member> peer)
+            implements Scope {
 
         public Partitions {
             numbers = List.copyOf(numbers);
@@ -69,6 +72,16 @@ public sealed interface Scope {
             }
         }
 
+        /** Partitions of the span log. */
+        public Partitions(List<Integer> numbers, StoredBlocks stored) {
+            this(numbers, stored, Optional.empty());
+        }
+
+        /** The recent data of an instance among peers. */
+        public Partitions(Member peer, StoredBlocks stored) {
+            this(List.of(Member.partition(peer.id())), stored, Optional.of(peer));
+        }
+
         /** A single partition. */
         public Partitions(int number, StoredBlocks stored) {
             this(List.of(number), stored);
@@ -76,11 +89,14 @@ public sealed interface Scope {
 
         /** The same partitions with all that their live-stores have, stored or not. */
         public Partitions withStoredSpans() {
-            return new Partitions(numbers, StoredBlocks.NONE);
+            return new Partitions(numbers, StoredBlocks.NONE, peer);
         }
 
         /** As they are named in reports and errors. */
         public String name() {
+            if (peer.isPresent()) {
+                return "recent data of " + peer.get();
+            }
             String noun = numbers.size() == 1 ? "partition " : "partitions ";
             return numbers.stream()
                     .map(String::valueOf)

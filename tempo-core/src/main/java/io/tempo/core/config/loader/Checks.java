@@ -63,6 +63,7 @@ final class Checks {
         paths();
         queryFrontend();
         ui();
+        peers();
         backend();
         scheduler();
         caches();
@@ -159,6 +160,25 @@ final class Checks {
                                 + url
                                 + "'");
             }
+        }
+    }
+
+    private void peers() {
+        if (!flag("peers.enabled") && text("peers.log").equals("bucket")) {
+            error("peers.log", "bucket requires peers.enabled: true, also for a single instance");
+        }
+        if (flag("peers.enabled") && !text("target").equals("all")) {
+            warn("peers.enabled", "is ignored, since target is " + text("target"));
+        }
+        String address = text("peers.advertise_address");
+        if (!address.isEmpty() && !address.matches("(\\[[0-9a-fA-F:.]+]|[\\w.-]+)(:[0-9]{1,5})?")) {
+            error(
+                    "peers.advertise_address",
+                    "expected host or host:port, an IPv6 address in brackets; found '"
+                            + address
+                            + "'");
+        } else if (address.matches(".*:[0-9]+")) {
+            endpoint("peers.advertise_address", address);
         }
     }
 

@@ -56,6 +56,11 @@ public final class ConsumerGroups {
                 : METRICS_GENERATORS;
     }
 
+    /** The group in which distributors count each other, named like that of the generators. */
+    static String distributors(IngestConfig.Kafka kafka) {
+        return isConfigured(kafka) ? kafka.consumerGroup() + "-distributor" : "distributor";
+    }
+
     /** Whether a group may be one of live-stores with this configuration. */
     public static boolean isLiveStores(IngestConfig.Kafka kafka, String group) {
         String prefix = isConfigured(kafka) ? kafka.consumerGroup() + "-" : "";

@@ -86,6 +86,11 @@ public final class BlockListPoller implements AutoCloseable {
         list.refreshedBy(this::refresh);
     }
 
+    /** How long after the start of its last poll a list is not reported as incomplete. */
+    public static Duration reliableFor(Duration interval) {
+        return PollAges.reliableFor(interval);
+    }
+
     /** Polls once, now, and then again and again on a thread of its own. */
     public synchronized void start() {
         pollAndReport();

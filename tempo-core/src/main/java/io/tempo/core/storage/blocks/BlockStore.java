@@ -357,6 +357,18 @@ public final class BlockStore implements AutoCloseable {
      *     any more
      */
     public void copyFrom(Path folder, TenantId tenant, UUID block) throws IOException {
+        copyFrom(folder, tenant, block, () -> {});
+    }
+
+    /** A step between the copy of a block's files and that of its meta. */
+    @FunctionalInterface
+    public interface BeforePublishing {
+        void run() throws IOException;
+    }
+
+    /** As {@link #copyFrom(Path, TenantId, UUID)}; the block is not published if the step fails. */
+    public void copyFrom(Path folder, TenantId tenant, UUID block, BeforePublishing step)
+            throws IOException {
         List<String> names = new ArrayList<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
             for (Path file : files) {
@@ -369,10 +381,11 @@ public final class BlockStore implements AutoCloseable {
             }
         }
         names.addFirst(DATA);
-        names.addLast(META);
         for (String name : names) {
             objects.put(key(tenant, block, name), folder.resolve(name));
         }
+        step.run();
+        objects.put(key(tenant, block, META), folder.resolve(META));
         forget(tenant, block);
     }
 

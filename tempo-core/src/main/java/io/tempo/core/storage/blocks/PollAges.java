@@ -30,9 +30,12 @@ record PollAges(Duration reliable, Instant last, Map<TenantId, Instant> failing)
 
     /** Before the first poll. */
     static PollAges none(Duration interval) {
+        return new PollAges(reliableFor(interval), Instant.MIN, Map.of());
+    }
+
+    static Duration reliableFor(Duration interval) {
         Duration reliable = interval.multipliedBy(INTERVALS);
-        return new PollAges(
-                reliable.compareTo(AT_LEAST) < 0 ? AT_LEAST : reliable, Instant.MIN, Map.of());
+        return reliable.compareTo(AT_LEAST) < 0 ? AT_LEAST : reliable;
     }
 
     /** After one more poll that succeeded, though some tenants failed. */

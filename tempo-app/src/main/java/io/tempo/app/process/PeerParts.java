@@ -1,0 +1,204 @@
+package io.tempo.app.process;
+
+import io.micrometer.core.instrument.Gauge;
+import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.core.config.Config;
+import io.tempo.core.ingest.SpanSink;
+import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.PeerTimes;
+import io.tempo.core.peers.Roster;
+import io.tempo.core.peers.TraceRouter;
+import io.tempo.core.peers.remote.PeerClient;
+import io.tempo.core.peers.remote.PeerServer;
+import io.tempo.core.server.BuildInfo;
+import io.tempo.core.server.GrpcChannels;
+import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.storage.blocks.BlockListPoller;
+import io.tempo.livestore.LiveStore;
+import io.tempo.livestore.LiveStoreSettings;
+import io.tempo.livestore.PeerLiveStore;
+import io.tempo.livestore.kafka.AdvertisedAddress;
+import io.tempo.querier.PartitionReader;
+import io.tempo.querier.Querier;
+import io.tempo.querier.TableMemory;
+import io.tempo.querier.frontend.FrontendMetrics;
+import io.tempo.querier.frontend.JobQueue;
+import io.tempo.querier.frontend.LocalWorkers;
+import io.tempo.querier.frontend.RecentSource;
+import io.tempo.querier.remote.LiveStoreServer;
+import io.tempo.querier.remote.PeerJobs;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.UUID;
+
+/**
+ * The recent data of an instance among peers ({@code peers.enabled}). At shutdown it refuses spans,
+ * flushes its blocks and leaves, and answers other instances until they know these blocks.
+ */
+final class PeerParts implements RecentParts {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerParts.class);
+    private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
+
+    /** Jobs that wait for other instances, beside those that keep the processors busy. */
+    private static final int WAITING_JOBS = 16;
+
+    /** Jobs of other instances that may queue up here, for each processor. */
+    private static final int QUEUED_JOBS = 200;
+
+    private final Shell shell;
+    private final PeerDirectory directory;
+    private final PeerLiveStore store;
+    private final PeerClient client;
+    private final Peer peer;
+    private final PeerTasks tasks;
+    private final SpanSink ownSpans;
+
+    /** Adds the parts to the shell, before it listens. */
+    PeerParts(
+            Shell shell,
+            LiveStoreSettings settings,
+            LiveStore.Backend backend,
+            BlockListPoller poller)
+            throws IOException {
+        this.shell = shell;
+        Config config = shell.config();
+        directory = shell.serving("peer-directory", PeerDirectory.open(settings.walPath()));
+        client =
+                shell.serving(
+                        "peer-client",
+                        new PeerClient(
+                                GrpcChannels.of(
+                                        "live_store_client.grpc_client_config",
+                                        config.liveStoreClient().grpcClientConfig(),
+                                        shell.internalToken())));
+        store =
+                new PeerLiveStore(
+                        settings,
+                        shell.tenants(),
+                        backend,
+                        new PeerLiveStore.Options(
+                                config.peers().log(), directory.scratch(), keptAfterCopy(config)),
+                        shell.clock(),
+                        shell.metrics());
+        shell.serving("peer-store", store);
+        PeerTimes times = new PeerTimes(config.peers().heartbeatTimeout(), System::nanoTime);
+        peer =
+                new Peer(
+                        backend.store().objects(),
+                        poller::poll,
+                        store,
+                        client,
+                        times,
+                        UUID::randomUUID);
+        tasks = shell.serving("peer-tasks", new PeerTasks(peer, client, times.tick()));
+        addQueries(backend);
+        shell.<AutoCloseable>intake(
+                "live-store",
+                this::leave,
+                () -> store.liveStore().flatMap(LiveStore::unreadyReason));
+        ownSpans = GeneratorPart.tap(shell, store, directory.suffix());
+        shell.<AutoCloseable>intake("peers", peer::stopAccepting, peer::unreadyReason);
+        shell.grpc(
+                new PeerServer(peer, new MemoryBudget(shell.memory().requestBodyBytes()))
+                        ::register);
+        shell.page(PeersPage.of(peer, client));
+        bindMetrics();
+    }
+
+    /** An instance whose block list is older than this reports its answers as partial. */
+    private static Duration keptAfterCopy(Config config) {
+        return BlockListPoller.reliableFor(config.storage().trace().blocklistPoll());
+    }
+
+    private void addQueries(LiveStore.Backend backend) {
+        Config config = shell.config();
+        TableMemory tables =
+                new TableMemory(
+                        shell.memory().tableBytes(),
+                        () -> store.liveStore().map(LiveStore::memoryBytes).orElse(0L));
+        PartitionReader own =
+                new PartitionReader(
+                        store, PROCESSORS, false, shell.clock(), tables, shell.metrics());
+        LiveStoreServer server =
+                new LiveStoreServer(
+                        own,
+                        new LiveStoreServer.Settings(
+                                PROCESSORS,
+                                PROCESSORS * QUEUED_JOBS,
+                                config.server().grpcServerMaxRecvMsgSize(),
+                                config.server().grpcServerMaxSendMsgSize()));
+        shell.grpc(shell.serving("live-store-queries", server)::register);
+
+        FrontendMetrics metrics = new FrontendMetrics(shell.metrics());
+        JobQueue queue = new JobQueue(config.queryFrontend().maxOutstandingPerTenant(), metrics);
+        Querier querier =
+                new Querier(backend.store(), new PeerJobs(peer::roster, client, own)).with(tables);
+        shell.serving(
+                "querier", new LocalWorkers(queue, querier, PROCESSORS + WAITING_JOBS, PROCESSORS));
+        shell.serving("job-queue", queue);
+        FrontendApi.add(
+                shell, new RecentSource.Peers(peer::roster), backend.list(), queue, metrics);
+    }
+
+    private void bindMetrics() {
+        for (Roster.State state : Roster.State.values()) {
+            Gauge.builder(
+                            "tempo_peers_members",
+                            () ->
+                                    peer.roster().entries().stream()
+                                            .filter(entry -> entry.state() == state)
+                                            .count())
+                    .description("Instances that this one knows")
+                    .tag("state", state.name().toLowerCase(Locale.ROOT))
+                    .strongReference(true)
+                    .register(shell.metrics());
+        }
+    }
+
+    @Override
+    public RecentSpans recentSpans() {
+        return new PeerSpans(peer, store);
+    }
+
+    @Override
+    public SpanSink start() throws IOException {
+        peer.join(
+                directory.name(),
+                address(),
+                shell.config().peers().log(),
+                BuildInfo.current().version(),
+                ownSpans);
+        tasks.start();
+        return new TraceRouter(peer, client, shell.metrics());
+    }
+
+    private String address() {
+        Config config = shell.config();
+        String advertised = config.peers().advertiseAddress();
+        if (advertised.isEmpty()) {
+            return AdvertisedAddress.of(
+                    config.liveStore().ring(),
+                    config.server().grpcListenAddress(),
+                    shell.grpcPort());
+        }
+        return advertised.matches(".*:[0-9]+") ? advertised : advertised + ":" + shell.grpcPort();
+    }
+
+    @Override
+    public int distributors() {
+        return peer.roster().active().size();
+    }
+
+    private void leave() {
+        try {
+            peer.leave();
+        } catch (IOException e) {
+            LOG.warn("stopping without having left the other instances: {}", e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package io.tempo.app.process;
+
+import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.peers.Peer;
+import io.tempo.livestore.LiveStore;
+import io.tempo.livestore.PeerLiveStore;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Recent spans of an instance among peers. Each running instance reports its own to a redaction;
+ * this adds the wait for instances that have ended with spans in their logs. Thread-safe.
+ */
+final class PeerSpans implements RecentSpans {
+    private final Peer peer;
+    private final PeerLiveStore store;
+
+    /** For each redaction in progress, whether the log's records from before it are deleted. */
+    private final Map<Instant, BooleanSupplier> logPurges = new HashMap<>();
+
+    private LiveStore liveStore;
+    private LiveSpans own;
+
+    PeerSpans(Peer peer, PeerLiveStore store) {
+        this.peer = peer;
+        this.store = store;
+    }
+
+    private synchronized LiveSpans own() throws IOException {
+        LiveStore now =
+                store.liveStore().orElseThrow(() -> new IOException("the live-store is starting"));
+        if (now != liveStore) {
+            liveStore = now;
+            own = new LiveSpans(now);
+        }
+        return own;
+    }
+
+    @Override
+    public String mark(TenantId tenant) throws IOException {
+        return own().mark(tenant);
+    }
+
+    @Override
+    public boolean areStored(TenantId tenant, String mark) throws IOException {
+        return own().areStored(tenant, mark) && peer.areAllRunning();
+    }
+
+    @Override
+    public synchronized Optional<String> purge(TenantId tenant, Instant storedAt)
+            throws IOException {
+        Optional<String> local = own().purge(tenant, storedAt);
+        if (local.isPresent()) {
+            return local;
+        }
+        if (!logPurges.computeIfAbsent(storedAt, _ -> store.purgeLog()).getAsBoolean()) {
+            return Optional.of("the log in " + Peer.FOLDER + "log/ has not been trimmed yet");
+        }
+        if (!peer.areAllRunning()) {
+            return Optional.of("an instance is missing; see /status/peers");
+        }
+        logPurges.remove(storedAt);
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,44 @@
+package io.tempo.app.process;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.core.peers.Member;
+import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.Roster;
+import io.tempo.core.peers.remote.PeerClient;
+import io.tempo.core.server.StatusPage;
+
+import java.util.Locale;
+
+/** {@code /status/peers}: the instances that this one knows. */
+final class PeersPage {
+
+    private PeersPage() {}
+
+    static StatusPage of(Peer peer, PeerClient client) {
+        return new StatusPage("/status/peers", "Instances", () -> json(peer.roster(), client));
+    }
+
+    private static JsonNode json(Roster roster, PeerClient client) {
+        ObjectNode page = JsonNodeFactory.instance.objectNode();
+        roster.doubt().ifPresent(doubt -> page.put("problem", doubt));
+        ArrayNode instances = page.putArray("instances");
+        for (Roster.Entry entry : roster.entries()) {
+            Member member = entry.member();
+            instances
+                    .addObject()
+                    .put("name", member.name())
+                    .put("address", member.address())
+                    .put("state", entry.state().name().toLowerCase(Locale.ROOT))
+                    .put("log", member.log().name().toLowerCase(Locale.ROOT))
+                    .put("version", member.version())
+                    .put("silentSeconds", entry.silence().toSeconds())
+                    .put("problem", client.unreachable(member).orElse(""))
+                    .put("incarnation", member.id().toString());
+        }
+        return page;
+    }
+}

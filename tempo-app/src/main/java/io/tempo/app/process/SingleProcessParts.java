@@ -1,0 +1,64 @@
+package io.tempo.app.process;
+
+import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.core.ingest.SpanSink;
+import io.tempo.livestore.LiveStore;
+import io.tempo.livestore.LiveStoreSettings;
+import io.tempo.querier.Querier;
+import io.tempo.querier.TableMemory;
+import io.tempo.querier.frontend.FrontendMetrics;
+import io.tempo.querier.frontend.JobQueue;
+import io.tempo.querier.frontend.LocalWorkers;
+import io.tempo.querier.frontend.RecentSource;
+
+import java.io.IOException;
+import java.util.Optional;
+
+/** The recent data of a process without peers: one live store, called directly. */
+final class SingleProcessParts implements RecentParts {
+    private final LiveStore liveStore;
+    private final SpanSink sink;
+
+    /** Adds the parts to the shell, before it listens, and starts the live store. */
+    SingleProcessParts(Shell shell, LiveStoreSettings settings, LiveStore.Backend backend)
+            throws IOException {
+        liveStore =
+                new LiveStore(
+                        settings,
+                        shell.tenants(),
+                        Optional.of(backend),
+                        shell.clock(),
+                        shell.metrics());
+        FrontendMetrics metrics = new FrontendMetrics(shell.metrics());
+        JobQueue queue =
+                new JobQueue(shell.config().queryFrontend().maxOutstandingPerTenant(), metrics);
+        TableMemory tables = new TableMemory(shell.memory().tableBytes(), liveStore::memoryBytes);
+        shell.serving(
+                "querier",
+                new LocalWorkers(
+                        queue,
+                        new Querier(backend.store()).with(tables),
+                        Runtime.getRuntime().availableProcessors()));
+        shell.serving("job-queue", queue);
+        FrontendApi.add(
+                shell, new RecentSource.InProcess(liveStore), backend.list(), queue, metrics);
+        shell.intake("live-store", liveStore, liveStore::unreadyReason);
+        sink = GeneratorPart.tap(shell, liveStore, "");
+        liveStore.start();
+    }
+
+    @Override
+    public RecentSpans recentSpans() {
+        return new LiveSpans(liveStore);
+    }
+
+    @Override
+    public SpanSink start() {
+        return sink;
+    }
+
+    @Override
+    public int distributors() {
+        return 1;
+    }
+}

@@ -1,0 +1,32 @@
+package io.tempo.core.config;
+
+import io.tempo.core.config.schema.Section;
+
+import java.time.Duration;
+
+/**
+ * Block {@code peers}: several {@code -target=all} processes that act as one server.
+ *
+ * @param advertiseAddress host or host:port at which other instances reach the gRPC listener; "" to
+ *     derive it from the listener
+ * @param heartbeatTimeout an instance without a heartbeat for this long is considered missing
+ */
+public record PeersConfig(
+        boolean enabled, Log log, String advertiseAddress, Duration heartbeatTimeout) {
+
+    /** Where spans are durable before they are in a stored block. */
+    public enum Log {
+        /** The write-ahead log on the instance's disk. */
+        LOCAL,
+        /** The object store. */
+        BUCKET
+    }
+
+    static PeersConfig of(Section s) {
+        return new PeersConfig(
+                s.bool("enabled"),
+                s.constant(Log.class, "log"),
+                s.text("advertise_address"),
+                s.duration("heartbeat_timeout"));
+    }
+}

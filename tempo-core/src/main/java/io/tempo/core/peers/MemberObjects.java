@@ -1,0 +1,99 @@
+package io.tempo.core.peers;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+
+import io.tempo.core.config.PeersConfig;
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.ObjectStore;
+
+import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The members' objects, {@code @peers/members/<id>.json}. Each has the fields {@code name}, {@code
+ * address}, {@code log}, {@code version} and {@code heartbeat}, a counter; unknown fields are
+ * ignored. Thread-safe.
+ */
+record MemberObjects(ObjectStore store) {
+    private static final String PREFIX = Peer.FOLDER + "members/";
+    private static final Pattern KEY =
+            Pattern.compile(
+                    Pattern.quote(PREFIX) + "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\\.json");
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** The content of an object; {@code count} changes with each renewal. */
+    record Heartbeat(Member member, long count) {}
+
+    Set<UUID> list() throws IOException {
+        Set<UUID> ids = new LinkedHashSet<>();
+        for (ObjectInfo object : store.list(PREFIX)) {
+            Matcher key = KEY.matcher(object.key());
+            if (key.matches()) {
+                ids.add(UUID.fromString(key.group(1)));
+            }
+        }
+        return ids;
+    }
+
+    /**
+     * Reads an object. A damaged one counts as an unreachable member that may have a log in the
+     * bucket: it is either renewed by its owner or taken over.
+     *
+     * @return empty if it does not exist
+     */
+    Optional<Heartbeat> read(UUID id) throws IOException {
+        byte[] content;
+        try {
+            content = store.get(key(id));
+        } catch (NoSuchObjectException none) {
+            return Optional.empty();
+        }
+        JsonNode json = parse(content);
+        Member member =
+                new Member(
+                        id,
+                        json.path("name").asText(key(id) + " (damaged)"),
+                        json.path("address").asText(""),
+                        json.path("log").asText().equals("local")
+                                ? PeersConfig.Log.LOCAL
+                                : PeersConfig.Log.BUCKET,
+                        json.path("version").asText(""));
+        return Optional.of(new Heartbeat(member, json.path("heartbeat").asLong()));
+    }
+
+    private static JsonNode parse(byte[] content) {
+        try {
+            return JSON.readTree(content);
+        } catch (IOException damaged) {
+            return JSON.missingNode();
+        }
+    }
+
+    void write(Heartbeat heartbeat) throws IOException {
+        Member member = heartbeat.member();
+        JsonNode json =
+                JSON.createObjectNode()
+                        .put("name", member.name())
+                        .put("address", member.address())
+                        .put("log", member.log().name().toLowerCase(Locale.ROOT))
+                        .put("version", member.version())
+                        .put("heartbeat", heartbeat.count());
+        store.put(key(member.id()), JSON.writeValueAsBytes(json));
+    }
+
+    void delete(UUID id) throws IOException {
+        store.delete(key(id));
+    }
+
+    private static String key(UUID id) {
+        return PREFIX + id + ".json";
+    }
+}

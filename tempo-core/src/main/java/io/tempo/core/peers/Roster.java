@@ -1,0 +1,60 @@
+package io.tempo.core.peers;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The members as one instance sees them at one moment. A query takes the roster first and the block
+ * list second, and asks every member, whatever its state.
+ *
+ * @param entries ordered by name, including this instance
+ * @param doubt why there may be further members, or stored blocks of former ones that the block
+ *     list lacks; empty if there are none
+ */
+public record Roster(List<Entry> entries, Optional<String> doubt) {
+
+    public Roster {
+        entries = List.copyOf(entries);
+    }
+
+    /** The state of a member. */
+    public enum State {
+        /** This instance. */
+        SELF,
+        /** Renews its object. */
+        ACTIVE,
+        /** Has not renewed its object within the heartbeat timeout. */
+        MISSING,
+        /** Its object is gone; it stays listed until the block list has its blocks. */
+        LEAVING
+    }
+
+    /**
+     * A member.
+     *
+     * @param silence how long this instance has observed it without a new heartbeat
+     */
+    public record Entry(Member member, State state, Duration silence) {}
+
+    /** The state of a member; empty if it is no longer one. */
+    public Optional<State> state(Member member) {
+        return entries.stream()
+                .filter(entry -> entry.member.id().equals(member.id()))
+                .map(Entry::state)
+                .findAny();
+    }
+
+    /** All members, whatever their state. */
+    public List<Member> members() {
+        return entries.stream().map(Entry::member).toList();
+    }
+
+    /** The members that take spans and share a global rate limit. */
+    public List<Member> active() {
+        return entries.stream()
+                .filter(entry -> entry.state == State.SELF || entry.state == State.ACTIVE)
+                .map(Entry::member)
+                .toList();
+    }
+}

@@ -1,0 +1,116 @@
+package io.tempo.livestore;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockMetaJson;
+import io.tempo.core.ingest.LiveTraces;
+import io.tempo.core.ingest.kafka.Section;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.SpanBatch;
+import io.tempo.livestore.bucketlog.BucketLog;
+import io.tempo.livestore.bucketlog.LogRecord;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * A segment's share of the log in the bucket. It has the {@link SegmentRecord}s of a local log, and
+ * finally a {@link #COMMIT}.
+ *
+ * <p>The live store's syncs do nothing here: {@link PeerLiveStore} waits for the log before it
+ * acknowledges, and the log's order puts carried traces before the commit of their old segment.
+ */
+record BucketSegmentLog(BucketLog log, TenantId tenant, UUID storedBlock) implements SegmentLog {
+
+    /**
+     * The record type that says: all files of the segment's block are in the store, except its
+     * {@code meta.json}, which is the record's body. A block is published only after this record is
+     * durable. A fenced instance therefore cannot publish a segment that a takeover rebuilds.
+     */
+    static final byte COMMIT = 64;
+
+    /** Gives the heads of a tenant their logs. */
+    record Heads(BucketLog log, TenantId tenant) implements Source {
+        @Override
+        public int checksum(SpanBatch batch) {
+            return 0;
+        }
+
+        @Override
+        public SegmentLog begin(UUID blockId, Instant now) {
+            return new BucketSegmentLog(log, tenant, blockId);
+        }
+
+        @Override
+        public boolean takesOverFrom(SegmentLog other) {
+            return true;
+        }
+
+        @Override
+        public long largeTraceBytes(long mostBytes) {
+            return Long.MAX_VALUE;
+        }
+
+        @Override
+        public Optional<Section> section() {
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public long append(
+            SpanBatch batch,
+            int checksum,
+            LiveTraces.Admission admission,
+            TenantPolicy.Limits limits,
+            long nowMillis) {
+        append(
+                SegmentRecord.PUSHED,
+                SegmentRecord.pushedDetails(
+                        nowMillis,
+                        limits.maxAttributeBytes(),
+                        admission.refusedSpans,
+                        admission.refused),
+                request(batch));
+        return 0;
+    }
+
+    @Override
+    public void append(SegmentRecord.Carried from, SpanBatch batch, int checksum) {
+        append(SegmentRecord.CARRIED, from.details(), request(batch));
+    }
+
+    /** Writes the {@link #COMMIT}, and waits until it is durable. */
+    void commit(BlockMeta meta) throws IOException {
+        append(COMMIT, new byte[0], ByteBuffer.wrap(BlockMetaJson.write(meta)));
+        log.sync();
+    }
+
+    private static ByteBuffer request(SpanBatch batch) {
+        return ByteBuffer.wrap(batch.body(), batch.requestOffset(), batch.wireBytes());
+    }
+
+    private void append(byte type, byte[] details, ByteBuffer body) {
+        log.append(new LogRecord(tenant, storedBlock, type, ByteBuffer.wrap(details), body));
+    }
+
+    @Override
+    public void sync(long position) {}
+
+    @Override
+    public void sync() {}
+
+    @Override
+    public void close() {}
+
+    @Override
+    public void finished(LiveTenant liveTenant, Set<UUID> carriedFrom) {}
+
+    @Override
+    public Optional<Section> section() {
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,330 @@
+package io.tempo.livestore;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.core.config.PeersConfig;
+import io.tempo.core.files.FileTrees;
+import io.tempo.core.ingest.IngestBackpressureException;
+import io.tempo.core.ingest.PushResult;
+import io.tempo.core.ingest.SpanSink;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.peers.Member;
+import io.tempo.core.peers.PeerStore;
+import io.tempo.core.recent.RecentPartitions;
+import io.tempo.livestore.bucketlog.BucketLog;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/**
+ * The live store of an instance among peers. Other instances query it as one partition, numbered by
+ * its incarnation. With {@code peers.log: bucket}, each incarnation has a {@link LiveStore} of its
+ * own, whose files are only a cache. Thread-safe.
+ */
+public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartitions, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerLiveStore.class);
+    private static final Duration RETRY = Duration.ofSeconds(1);
+
+    /** Leaves time for the rest of a shutdown within the 30 s that Kubernetes allows. */
+    private static final Duration DRAIN_TIME = Duration.ofSeconds(15);
+
+    /** A head that keeps more of the log alive is cut, which bounds the work of a takeover. */
+    private static final long MOST_LOG_BYTES = 1L << 30;
+
+    private static final int LEFTOVER_ROUNDS = 10;
+
+    private final LiveStoreSettings settings;
+    private final TenantPolicy policy;
+    private final LiveStore.Backend backend;
+    private final Options options;
+    private final Clock clock;
+    private final MeterRegistry metrics;
+    private final Counter takeovers;
+    private final Counter lostObjects;
+    private final Set<UUID> hurried = new HashSet<>();
+
+    /** Null before the first incarnation. */
+    private volatile Incarnation current;
+
+    /**
+     * Settings beyond those of a single live store.
+     *
+     * @param scratch a directory that only this object uses; emptied at start
+     * @param keptAfterCopy how long other instances may take to list a new block
+     * @param logInterval between two writes of the log in the bucket
+     * @param drainTime how long a shutdown waits for its blocks
+     * @param parallelRequests of a takeover to the object store
+     * @param timers false if a test calls the periodic tasks
+     */
+    public record Options(
+            PeersConfig.Log log,
+            Path scratch,
+            Duration keptAfterCopy,
+            Duration logInterval,
+            Duration drainTime,
+            int parallelRequests,
+            boolean timers) {
+
+        /** The options of a server. */
+        public Options(PeersConfig.Log log, Path scratch, Duration keptAfterCopy) {
+            this(log, scratch, keptAfterCopy, BucketLog.INTERVAL, DRAIN_TIME, 8, true);
+        }
+    }
+
+    private record Incarnation(UUID id, LiveStore store, Optional<BucketLog> log) {}
+
+    /** A store that takes spans after {@link #begin}. */
+    public PeerLiveStore(
+            LiveStoreSettings settings,
+            TenantPolicy policy,
+            LiveStore.Backend backend,
+            Options options,
+            Clock clock,
+            MeterRegistry metrics) {
+        this.settings = settings;
+        this.policy = policy;
+        this.backend = backend;
+        this.options = options;
+        this.clock = clock;
+        this.metrics = metrics;
+        this.takeovers = metrics.counter("tempo_peers_takeovers_total");
+        this.lostObjects = metrics.counter("tempo_peers_log_lost_objects_total");
+    }
+
+    /** The live store of the current incarnation; empty before the first. */
+    public Optional<LiveStore> liveStore() {
+        return Optional.ofNullable(current).map(Incarnation::store);
+    }
+
+    @Override
+    public void begin(UUID id) throws IOException {
+        boolean inBucket = options.log == PeersConfig.Log.BUCKET;
+        if (current == null) {
+            FileTrees.delete(options.scratch);
+            if (inBucket) {
+                BucketLog.checkStore(backend.store().objects());
+                flushLocalLog();
+            }
+        } else {
+            discard(current);
+        }
+        Optional<BucketLog> log =
+                inBucket
+                        ? Optional.of(
+                                new BucketLog(
+                                        backend.store().objects(),
+                                        id,
+                                        options.logInterval,
+                                        metrics))
+                        : Optional.empty();
+        LiveStore store =
+                create(
+                        inBucket ? settings.withWalPath(directory(id)) : settings,
+                        new Sharing(options.keptAfterCopy, log),
+                        metrics);
+        try {
+            store.start();
+        } catch (IOException | RuntimeException e) {
+            store.abandon();
+            throw e;
+        }
+        // Releases old local blocks before the first query.
+        store.sweep();
+        current = new Incarnation(id, store, log);
+    }
+
+    private LiveStore create(LiveStoreSettings where, Sharing sharing, MeterRegistry registry) {
+        return new LiveStore(
+                where,
+                policy,
+                Optional.of(backend),
+                clock,
+                registry,
+                LiveStore.Seams.real(where, options.timers),
+                sharing);
+    }
+
+    private Path directory(UUID incarnation) {
+        return options.scratch.resolve(incarnation.toString());
+    }
+
+    /** Stores the spans that an earlier process with a local log has left on this disk. */
+    private void flushLocalLog() throws IOException {
+        // A log that does not fit into memory takes several rounds.
+        for (int round = 0; round < LEFTOVER_ROUNDS; round++) {
+            LiveStore local = create(settings, Sharing.NONE, new SimpleMeterRegistry());
+            try {
+                local.start();
+                if (local.stop(Duration.ofMinutes(1))) {
+                    FileTrees.delete(settings.walPath().resolve("blocks"));
+                    return;
+                }
+            } finally {
+                local.abandon();
+            }
+        }
+        throw new IOException(
+                "the spans that an earlier process left in %s cannot be flushed to object storage"
+                        .formatted(settings.walPath()));
+    }
+
+    private void discard(Incarnation fenced) throws IOException {
+        fenced.store.abandon();
+        // Gauges refer to the old store; the next one registers them again.
+        metrics.getMeters().stream()
+                .filter(meter -> meter instanceof Gauge)
+                .filter(meter -> meter.getId().getName().startsWith("tempo_live_store_"))
+                .forEach(metrics::remove);
+        FileTrees.delete(directory(fenced.id));
+    }
+
+    @Override
+    public PushResult push(TenantId tenant, SpanBatch batch) throws IngestBackpressureException {
+        Incarnation now = current;
+        if (now.log.isEmpty()) {
+            return now.store.push(tenant, batch);
+        }
+        try {
+            now.log.get().awaitRoom();
+        } catch (IOException e) {
+            throw refusal(e);
+        }
+        PushResult result = now.store.push(tenant, batch);
+        try {
+            now.log.get().sync();
+        } catch (IOException e) {
+            throw refusal(e).asUncertain();
+        }
+        return result;
+    }
+
+    private static IngestBackpressureException refusal(IOException cause) {
+        return new IngestBackpressureException(
+                "the log in the bucket cannot be written: " + cause.getMessage(), RETRY);
+    }
+
+    @Override
+    public Opened open(TenantId tenant, int partition, Predicate<UUID> stored)
+            throws NotOwnedException {
+        Incarnation now = current;
+        if (now == null || partition != Member.partition(now.id) || isFenced()) {
+            throw new NotOwnedException(partition);
+        }
+        // A takeover may rebuild traces in their old segment that were since carried to a new one.
+        List<String> doubts =
+                now.log.filter(BucketLog::isStalled).isPresent()
+                        ? List.of("an instance cannot write its log, and may have been taken over")
+                        : List.of();
+        return new Opened(now.store.open(tenant, stored, doubts), Duration.ZERO);
+    }
+
+    @Override
+    public int partitionCount() {
+        return 1;
+    }
+
+    @Override
+    public boolean isFenced() {
+        return current.log.map(BucketLog::isFenced).orElse(false);
+    }
+
+    @Override
+    public void checkFence() throws IOException {
+        Optional<BucketLog> log = current.log;
+        try {
+            if (log.isPresent()) {
+                log.get().probe();
+            }
+        } catch (IOException e) {
+            if (!log.get().isFenced()) {
+                throw e;
+            }
+        }
+    }
+
+    @Override
+    public void trimLog() throws IOException {
+        Incarnation now = current;
+        if (now != null && now.log.isPresent() && !now.log.get().isFenced()) {
+            releaseStored(now.store, now.log.get());
+            now.log.get().trim();
+        }
+    }
+
+    private synchronized void releaseStored(LiveStore store, BucketLog log) {
+        List<UUID> stored = new ArrayList<>();
+        // Segments first: one that begins in between must not be taken for a stored one.
+        for (BucketLog.Hold hold : log.holds()) {
+            if (!store.unstored(hold.tenant()).contains(hold.segment())) {
+                stored.add(hold.segment());
+                hurried.remove(hold.segment());
+            } else if (hold.bytes() > MOST_LOG_BYTES && hurried.add(hold.segment())) {
+                store.cutHead(hold.tenant());
+            }
+        }
+        log.release(stored);
+    }
+
+    /**
+     * Flushes all heads if there is a log in the bucket, so that its present records can go.
+     *
+     * @return tests whether they are deleted, or left to a takeover
+     */
+    public BooleanSupplier purgeLog() {
+        Incarnation now = current;
+        if (now.log.isEmpty()) {
+            return () -> true;
+        }
+        BooleanSupplier deleted = now.log.get().deletionOfAll();
+        now.store.flush();
+        return () -> deleted.getAsBoolean() || now.log.get().isFenced();
+    }
+
+    @Override
+    public void takeOver(UUID incarnation) throws IOException {
+        LogTakeover.Result result =
+                new LogTakeover(
+                                backend.store(),
+                                settings,
+                                policy,
+                                directory(UUID.randomUUID()),
+                                options.parallelRequests)
+                        .run(incarnation);
+        takeovers.increment();
+        lostObjects.increment(result.lost().size());
+        LOG.info("log {} is recovered into {} blocks", incarnation, result.blocks().size());
+    }
+
+    @Override
+    public boolean drain() throws IOException {
+        Incarnation now = current;
+        boolean stored = now.store.stop(options.drainTime);
+        if (!stored || now.log.isEmpty()) {
+            return stored;
+        }
+        releaseStored(now.store, now.log.get());
+        return now.log.get().deleteIfReleased();
+    }
+
+    /** Stops at once; spans that are in no stored block remain in the log. */
+    @Override
+    public void close() {
+        liveStore().ifPresent(LiveStore::abandon);
+    }
+}

@@ -1,0 +1,243 @@
+package io.tempo.livestore;
+
+import static io.tempo.core.config.PeersConfig.Log.BUCKET;
+import static io.tempo.core.config.PeersConfig.Log.LOCAL;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tempo.core.peers.Member;
+import io.tempo.core.peers.Roster;
+import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.RecentPartitions;
+import io.tempo.core.recent.RecentView;
+import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.testing.FaultyObjectStore;
+import io.tempo.livestore.SimulatedPeers.Answer;
+import io.tempo.livestore.SimulatedPeers.Instance;
+import io.tempo.livestore.bucketlog.BucketLog;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
+
+/** Identical instances in chosen situations; {@link PeerSchedulesTest} has random ones. */
+class PeerLiveStoreTest {
+    private static final long[] TRACES = LongStream.range(1, 31).toArray();
+
+    private SimulatedPeers peers;
+
+    @BeforeEach
+    void create(@TempDir Path folder) {
+        peers = new SimulatedPeers(folder, 1);
+    }
+
+    @AfterEach
+    void close() {
+        peers.close();
+    }
+
+    private void assertWhole(Instance instance) throws IOException {
+        Answer answer = instance.query();
+        assertThat(answer.missing()).isEmpty();
+        assertThat(answer.spans()).isNotEmpty();
+        peers.assertExact(answer.spans());
+    }
+
+    private List<ObjectInfo> logObjects() {
+        return peers.bucket.list("@peers/log/");
+    }
+
+    @Test
+    void spansOfATraceMeetInOneInstance() throws Exception {
+        List<Instance> all = List.of(peers.start(LOCAL), peers.start(LOCAL), peers.start(LOCAL));
+        all.forEach(instance -> assertThat(instance.send(peers.request(TRACES))).isTrue());
+
+        int traces = 0;
+        for (Instance instance : all) {
+            assertWhole(instance);
+            int own = liveTraces(instance);
+            assertThat(own).isPositive();
+            traces += own;
+        }
+        assertThat(traces).isEqualTo(TRACES.length);
+    }
+
+    private static int liveTraces(Instance instance) throws RecentPartitions.NotOwnedException {
+        int partition = Member.partition(instance.peer.self().orElseThrow().id());
+        try (RecentView view =
+                instance.store.open(SimulatedPeers.TENANT, partition, _ -> false).view()) {
+            return view.parts().stream().mapToInt(part -> ((LivePart) part).traceCount()).sum();
+        }
+    }
+
+    @Test
+    void othersAnswerForALostMachineWithinNinetySeconds() throws IOException {
+        Instance lost = peers.start(BUCKET);
+        Instance other = peers.start(BUCKET);
+        peers.start(BUCKET);
+        other.send(peers.request(TRACES));
+        lost.kill();
+
+        assertThat(other.send(peers.request(TRACES))).isTrue();
+        assertThat(other.query().missing()).singleElement().asString().contains(lost.disk);
+        peers.pass(Duration.ofSeconds(60));
+        assertWhole(other);
+        peers.assertExact(peers.stored());
+    }
+
+    @Test
+    void aPausedInstanceAcknowledgesNothingAfterItsTakeover() throws IOException {
+        Instance paused = peers.start(BUCKET);
+        paused.send(peers.request(TRACES));
+        Instance other = peers.start(BUCKET);
+        UUID before = paused.peer.self().orElseThrow().id();
+        paused.paused = true;
+        peers.pass(Duration.ofMinutes(10));
+        paused.paused = false;
+
+        assertThat(paused.send(peers.request(TRACES))).isFalse();
+        peers.pass(SimulatedPeers.TICK);
+        assertThat(paused.peer.self().orElseThrow().id()).isNotEqualTo(before);
+        assertThat(paused.send(peers.request(TRACES))).isTrue();
+        assertWhole(paused);
+        assertWhole(other);
+    }
+
+    @Test
+    void aSingleInstanceWithoutItsDiskLosesNothing() throws IOException {
+        Instance first = peers.start(BUCKET);
+        first.send(peers.request(TRACES));
+        first.kill();
+
+        Instance next = peers.start(BUCKET, "empty", first.address);
+        peers.pass(SimulatedPeers.TICK);
+        assertWhole(next);
+    }
+
+    @Test
+    void anIdleLogIsEmptyAndMakesNoRequests() {
+        Instance instance = peers.start(BUCKET);
+        instance.send(peers.request(TRACES));
+        peers.pass(Duration.ofSeconds(40));
+        assertThat(logObjects()).singleElement().matches(last -> last.size() < 20);
+
+        AtomicInteger requests = new AtomicInteger();
+        instance.atRequest = key -> requests.addAndGet(key.contains("/log/") ? 1 : 0);
+        peers.pass(Duration.ofMinutes(2));
+        assertThat(requests).hasValue(0);
+        assertThat(instance.leave()).isTrue();
+        assertThat(peers.bucket.list("@peers/")).isEmpty();
+    }
+
+    @Test
+    void retriesDuringAnOutageLeaveNoFurtherCopies() throws IOException {
+        Instance instance = peers.start(BUCKET);
+        byte[] request = peers.request(1);
+        instance.storeDown = true;
+        for (int retry = 0; retry < 5; retry++) {
+            assertThat(instance.send(request)).isFalse();
+        }
+        instance.storeDown = false;
+
+        assertThat(instance.leave()).isTrue();
+        assertThat(peers.stored().values()).containsExactly(1);
+    }
+
+    @Test
+    void anOutageOfTheStoreCausesNoTakeover() throws IOException {
+        List<Instance> all = List.of(peers.start(BUCKET), peers.start(BUCKET));
+        all.getFirst().send(peers.request(TRACES));
+        List<Member> before = all.getFirst().peer.roster().members();
+        all.forEach(instance -> instance.storeDown = true);
+        peers.pass(Duration.ofMinutes(3));
+        assertThat(all.getFirst().query().missing()).anyMatch(m -> m.contains("list of instances"));
+
+        all.forEach(instance -> instance.storeDown = false);
+        peers.pass(Duration.ofMinutes(3));
+        assertThat(all.getFirst().peer.roster().members()).isEqualTo(before);
+        assertWhole(all.getFirst());
+    }
+
+    @Test
+    void aMissingLocalLogMakesAnswersPartialForTenMinutes() throws IOException {
+        Instance lost = peers.start(LOCAL);
+        Instance other = peers.start(LOCAL);
+        other.send(peers.request(TRACES));
+        lost.kill();
+
+        peers.pass(Duration.ofMinutes(9));
+        assertThat(other.peer.roster().entries())
+                .extracting(Roster.Entry::state)
+                .containsExactly(Roster.State.MISSING, Roster.State.SELF);
+        assertThat(other.query().missing()).isNotEmpty();
+        assertThat(other.peer.areAllRunning()).isFalse();
+        peers.pass(Duration.ofMinutes(2));
+        assertThat(other.query().missing()).isEmpty();
+    }
+
+    @Test
+    void changingTheKindOfLogAfterACrashLosesNothing() throws IOException {
+        Instance instance = peers.start(LOCAL);
+        for (var log : List.of(BUCKET, LOCAL)) {
+            assertThat(instance.send(peers.request(TRACES))).isTrue();
+            instance.kill();
+            instance = peers.start(log, instance.disk, instance.address);
+            peers.pass(SimulatedPeers.TICK);
+            assertWhole(instance);
+        }
+    }
+
+    @Test
+    void aDamagedLogObjectIsKeptAndTheOthersAreRecovered() throws IOException {
+        Instance first = peers.start(BUCKET);
+        first.send(peers.request(1));
+        peers.acknowledged.clear();
+        String damaged = logObjects().getLast().key();
+        first.send(peers.request(2));
+        first.kill();
+        byte[] content = peers.bucket.get(damaged);
+        content[content.length / 2] ^= 1;
+        peers.bucket.put(damaged, content);
+
+        Instance next = peers.start(BUCKET, "empty", first.address);
+        peers.pass(SimulatedPeers.TICK);
+        assertWhole(next);
+        assertThat(peers.bucket.get(damaged)).isEqualTo(content);
+        byte[] result = peers.bucket.get(damaged.replaceFirst("[0-9]+$", "recovered.json"));
+        assertThat(new String(result, StandardCharsets.UTF_8)).contains(damaged);
+    }
+
+    @Test
+    void aDamagedMemberObjectIsTakenOver() throws IOException {
+        Instance instance = peers.start(LOCAL);
+        instance.send(peers.request(1));
+        peers.bucket.put("@peers/members/" + UUID.randomUUID() + ".json", new byte[] {'{'});
+        peers.bucket.put("@peers/members/notes.txt", new byte[1]);
+
+        peers.pass(SimulatedPeers.TICK);
+        assertThat(instance.query().missing()).singleElement().asString().contains("damaged");
+        peers.pass(Duration.ofSeconds(60));
+        assertWhole(instance);
+    }
+
+    @Test
+    void aStoreThatIgnoresConditionsIsRefused() {
+        FaultyObjectStore store = new FaultyObjectStore(peers.bucket);
+        store.overlookConditions();
+
+        assertThatThrownBy(() -> BucketLog.checkStore(store))
+                .hasMessageContaining("peers.log: bucket needs an object store with conditional");
+        assertThat(peers.bucket.list("")).isEmpty();
+    }
+}

@@ -1,0 +1,136 @@
+package io.tempo.querier.remote;
+
+import io.tempo.core.jobs.JobFailed;
+import io.tempo.core.jobs.RecentJob;
+import io.tempo.core.jobs.RecentJobOutcome;
+import io.tempo.core.jobs.RecentJobsGrpc;
+import io.tempo.core.peers.Member;
+import io.tempo.core.peers.Roster;
+import io.tempo.core.peers.remote.PeerClient;
+import io.tempo.core.recent.RecentPartitions;
+import io.tempo.core.search.AnswerTooLargeException;
+import io.tempo.core.traceql.engine.TraceQlEvaluationException;
+import io.tempo.querier.PartitionReader;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.Scope;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+
+/**
+ * Runs jobs on the recent data of a member: directly if it is this instance, otherwise by a call to
+ * its {@link LiveStoreServer}. A member that does not answer is named in the result, which makes
+ * the answer partial. Thread-safe.
+ */
+public final class PeerJobs implements JobRunner {
+    private static final long CANCEL_CHECK_MILLIS = 50;
+
+    private final Supplier<Roster> roster;
+    private final PeerClient client;
+    private final PartitionReader own;
+
+    public PeerJobs(Supplier<Roster> roster, PeerClient client, PartitionReader own) {
+        this.roster = roster;
+        this.client = client;
+        this.own = own;
+    }
+
+    @Override
+    public JobResult run(Job job, JobControl control) {
+        Member member = ((Scope.Partitions) job.scope()).peer().orElseThrow();
+        Optional<Roster.State> state = roster.get().state(member);
+        try {
+            if (state.isEmpty()) {
+                return left(member, job, control);
+            }
+            return state.get() == Roster.State.SELF
+                    ? own.run(job, control).result()
+                    : ask(member, job, control);
+        } catch (RecentPartitions.NotOwnedException e) {
+            return failed(member, job, control, "it was taken over");
+        } catch (IOException e) {
+            return failed(member, job, control, e.getMessage());
+        }
+    }
+
+    private JobResult failed(Member member, Job job, JobControl control, String reason) {
+        return roster.get().state(member).isEmpty()
+                ? left(member, job, control)
+                : LiveStoreClient.nothing(
+                        job, control, ((Scope.Partitions) job.scope()).name() + ": " + reason);
+    }
+
+    /**
+     * The member has left since the query began, and its spans are in blocks that the query's list
+     * may lack. Reporting its id as a deleted block restarts the query with a new list.
+     */
+    private static JobResult left(Member member, Job job, JobControl control) {
+        JobResult nothing = LiveStoreClient.nothing(job, control, member + " has left");
+        return new JobResult(
+                nothing.answer(),
+                new JobWork(0, 0, 0, 0, 0, nothing.work().unreadable(), List.of(member.id())));
+    }
+
+    private JobResult ask(Member member, Job job, JobControl control) throws IOException {
+        Optional<String> unreachable = client.unreachable(member);
+        if (unreachable.isPresent()) {
+            throw new IOException(unreachable.get());
+        }
+        RecentJob message =
+                RecentJob.newBuilder()
+                        .setJob(JobCodec.encode(job))
+                        .setFloorNanos(control.floorNanos())
+                        .setMaxAnswerBytes(
+                                Math.min(control.maxAnswerBytes(), client.maxReceiveBytes()))
+                        .build();
+        RecentJobOutcome outcome =
+                await(
+                        member,
+                        client.stub(member, RecentJobsGrpc.RecentJobsFutureStub.class).run(message),
+                        control);
+        if (outcome.hasDone()) {
+            return AnswerCodec.decode(outcome.getDone(), job);
+        }
+        JobFailed failure = outcome.getFailed();
+        switch (failure.getKind()) {
+            case NOT_EVALUABLE -> throw new TraceQlEvaluationException(failure.getMessage());
+            case TOO_LARGE -> throw new AnswerTooLargeException(failure.getMessage());
+            case NOT_OWNED -> throw new IOException("it has restarted or was taken over");
+            default -> throw new IOException(failure.getMessage());
+        }
+    }
+
+    /** Waits as long as the query does; the connection's pings detect a member that hangs. */
+    private RecentJobOutcome await(Member member, Future<RecentJobOutcome> call, JobControl control)
+            throws IOException {
+        try {
+            while (true) {
+                try {
+                    return call.get(CANCEL_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+                } catch (TimeoutException stillRunning) {
+                    if (control.isCancelled()) {
+                        throw new CancellationException("the job was cancelled");
+                    }
+                }
+            }
+        } catch (ExecutionException e) {
+            throw new IOException(client.failed(member, e.getCause()), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException("interrupted");
+        } finally {
+            call.cancel(true);
+        }
+    }
+}
