@@ -142,7 +142,7 @@ class PeersTest {
         Pattern edge =
                 Pattern.compile(
                         "traces_service_graph_request_total\\{.*client=\"web\".*server=\"shop\".*}"
-                            + " (\\d+)");
+                                + " (\\d+)");
         Eventually.passes(
                 "every edge is counted once, in series that differ between instances",
                 () -> {

@@ -1,0 +1,49 @@
+# Identical instances over one bucket, all with this file: docs/peers.md
+#
+#   java -jar tempo.jar -config.file=config/peers.yaml -config.expand-env
+#
+# Values in braces after a dollar sign come from the environment, with what follows :- as default.
+
+peers:
+  enabled: true
+  # Spans are in the bucket before they are acknowledged, so no disk has to survive.
+  log: bucket
+
+# Time for the load balancer to notice that an instance is stopping.
+shutdown_delay: 5s
+# Grafana streams results over the API's port.
+stream_over_http_enabled: true
+
+server:
+  http_listen_port: 3200
+  # Instances call each other on this port. Keep it away from clients.
+  grpc_listen_port: 9095
+
+distributor:
+  receivers:
+    otlp:
+      protocols:
+        grpc:
+          endpoint: "0.0.0.0:4317"
+        http:
+          endpoint: "0.0.0.0:4318"
+
+storage:
+  trace:
+    backend: s3
+    s3:
+      bucket: ${S3_BUCKET:-tempo}
+      endpoint: ${S3_ENDPOINT:-s3.eu-central-1.amazonaws.com}
+      access_key: ${S3_ACCESS_KEY:-}
+      secret_key: ${S3_SECRET_KEY:-}
+      insecure: ${S3_INSECURE:-false}
+
+overrides:
+  defaults:
+    ingestion:
+      # The limit holds for all instances together.
+      rate_strategy: global
+      rate_limit_bytes: 100000000
+    metrics_generator:
+      # Scrape /generator/metrics of each instance, not through the load balancer.
+      processors: [service-graphs, span-metrics]

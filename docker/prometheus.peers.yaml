@@ -1,0 +1,10 @@
+# What Prometheus scrapes in compose.peers.yaml: the process, and the metrics that it makes of traces.
+global:
+  scrape_interval: 15s
+scrape_configs:
+  - job_name: tempo
+    static_configs: [{targets: ["tempo-1:3200", "tempo-2:3200", "tempo-3:3200"]}]
+  - job_name: traces
+    metrics_path: /generator/metrics
+    honor_labels: true    # keeps job and instance of the services
+    static_configs: [{targets: ["tempo-1:3200", "tempo-2:3200", "tempo-3:3200"]}]
