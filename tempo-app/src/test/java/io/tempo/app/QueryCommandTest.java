@@ -192,8 +192,7 @@ class QueryCommandTest {
         assertThat(outcome.err())
                 .isEqualToIgnoringNewLines(
                         address()
-                                + " did not answer with a JSON object: is it the address of a"
-                                + " tempo?");
+                                + " did not answer with a JSON object: is it a Tempo server?");
     }
 
     @Test
@@ -206,7 +205,7 @@ class QueryCommandTest {
             assertThat(outcome.code()).isEqualTo(1);
             assertThat(outcome.err())
                     .isEqualToIgnoringNewLines(
-                            "http://" + address + " cannot be asked: connection refused");
+                            "request to http://" + address + " failed: connection refused");
         }
     }
 
@@ -227,7 +226,7 @@ class QueryCommandTest {
         done.countDown();
         assertThat(outcome.code()).isEqualTo(1);
         assertThat(outcome.err())
-                .isEqualToIgnoringNewLines(address() + "/slow gave no answer within 50ms");
+                .isEqualToIgnoringNewLines(address() + "/slow did not respond within 50ms");
     }
 
     @ParameterizedTest

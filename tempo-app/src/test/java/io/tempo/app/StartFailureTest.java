@@ -208,7 +208,7 @@ final class StartFailureTest {
                                 "server: {http_listen_address: no-such-host.invalid,"
                                         + " http_listen_port: 0, grpc_listen_port: 0}\n"))
                 .contains("no-such-host.invalid")
-                .contains("no such host");
+                .contains("unknown host");
     }
 
     @Test

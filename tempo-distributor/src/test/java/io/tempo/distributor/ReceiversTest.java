@@ -358,7 +358,7 @@ class ReceiversTest {
             assertThat(response.statusCode()).isEqualTo(413);
             assertThat(response.headers().firstValue("retry-after")).isEmpty();
             assertThat(text(response))
-                    .contains("all bodies together may have " + (body.length - 1));
+                    .contains("more than the limit of " + (body.length - 1));
             assertThat(post(PROTOBUF, Requests.of(1).toByteArray()).statusCode()).isEqualTo(200);
         } finally {
             httpPort = ampleMemoryPort;

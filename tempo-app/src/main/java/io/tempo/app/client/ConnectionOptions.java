@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Which server to ask, and as whom. */
+/** Options for the server's address, the tenant and the credentials. */
 public final class ConnectionOptions {
 
     private static final String TENANT_HEADER = "X-Scope-OrgID";
@@ -33,7 +33,7 @@ public final class ConnectionOptions {
     @Option(
             names = "--tenant",
             paramLabel = "ID",
-            description = "whose data; sent as X-Scope-OrgID (default: none)")
+            description = "the tenant; sent as X-Scope-OrgID (default: none)")
     private String tenant;
 
     @Mixin private TokenOption token = new TokenOption();
@@ -51,7 +51,7 @@ public final class ConnectionOptions {
             description = "how long to wait for the answer (default: ${DEFAULT-VALUE})")
     private String timeout;
 
-    /** Whose data is wanted; null if nobody was named. */
+    /** The tenant; null if none was given. */
     public String tenant() {
         return tenant;
     }
@@ -98,7 +98,7 @@ public final class ConnectionOptions {
                 return full;
             }
         } catch (URISyntaxException notAnAddress) {
-            // Said below.
+            // Reported below.
         }
         throw wrong("--url takes an address such as http://host:3200: got " + Cells.clean(url));
     }

@@ -22,10 +22,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Asks the HTTP API; answers are JSON. */
+/** A client of the HTTP API. */
 public final class TempoApi implements AutoCloseable {
 
-    /** Names the blocks that an answer is without. */
+    /** Names the blocks that are missing from a response. */
     private static final String PARTIAL_HEADER = "x-tempo-partial";
 
     private static final int LONGEST_MESSAGE = 2000;
@@ -62,9 +62,9 @@ public final class TempoApi implements AutoCloseable {
     }
 
     /**
-     * An answer of a request that was fulfilled.
+     * A successful response.
      *
-     * @param partial what is missing from it, if the server says so
+     * @param partial the server's description of missing data, if any
      */
     public record Answer(String address, String text, Optional<String> partial) {
 
@@ -80,24 +80,24 @@ public final class TempoApi implements AutoCloseable {
                     return json;
                 }
             } catch (JsonProcessingException notJson) {
-                // Said below.
+                // Reported below.
             }
             throw new CommandFailedException(
-                    address + " did not answer with a JSON object: is it the address of a tempo?");
+                    address + " did not answer with a JSON object: is it a Tempo server?");
         }
     }
 
     /**
-     * Asks and waits for the answer.
+     * Sends a GET request and waits for the response.
      *
-     * @throws CommandFailedException if there is none, or one that says what is wrong
+     * @throws CommandFailedException if the request fails or the response is an error
      */
     public Answer get(ApiRequest request) throws CommandFailedException {
         return answer(send(prototype.copy(), request));
     }
 
     /**
-     * Likewise; the answer as the message in protobuf that it is documented to be.
+     * As {@link #get}, but returns the response as an encoded protobuf message.
      *
      * @throws CommandFailedException as {@link #get}
      */
@@ -135,9 +135,9 @@ public final class TempoApi implements AutoCloseable {
         } catch (TimeoutException e) {
             pending.cancel(true);
             throw new CommandFailedException(
-                    base + " gave no answer within " + GoDuration.format(timeout));
+                    base + " did not respond within " + GoDuration.format(timeout));
         } catch (ExecutionException e) {
-            throw new CommandFailedException(base + " cannot be asked: " + why(e.getCause()));
+            throw new CommandFailedException("request to " + base + " failed: " + why(e.getCause()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CommandFailedException("interrupted");

@@ -1,5 +1,5 @@
 /**
- * How commands ask a running server: over its HTTP API, of which they know what is documented and
- * nothing of the server's classes.
+ * The client that commands use to call a running server. It relies on the documented HTTP API, not
+ * on the server's classes.
  */
 package io.tempo.app.client;

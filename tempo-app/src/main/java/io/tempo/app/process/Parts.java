@@ -54,7 +54,7 @@ final class Parts implements AutoCloseable {
         try {
             part.closeable().close();
         } catch (Exception e) {
-            log.error("{} did not stop in order", service.name(), e);
+            log.error("failed to stop {}", service.name(), e);
         }
         return service.name() + " in " + (System.nanoTime() - began) / 1_000_000 + " ms";
     }

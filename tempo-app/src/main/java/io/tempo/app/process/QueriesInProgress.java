@@ -66,7 +66,7 @@ final class QueriesInProgress implements DecoratingHttpServiceFunction, AutoClos
             return HttpResponse.of(
                     HttpStatus.SERVICE_UNAVAILABLE,
                     MediaType.PLAIN_TEXT_UTF_8,
-                    "the process is stopping; ask another one");
+                    "the server is shutting down; retry on another instance");
         }
         ctx.log().whenComplete().thenRun(this::end);
         return query.serve(ctx, request);

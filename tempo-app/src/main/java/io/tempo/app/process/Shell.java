@@ -99,7 +99,7 @@ final class Shell implements AutoCloseable {
         // Not a gauge of Micrometer's, whose registry takes the ending off the name.
         Info.builder()
                 .name("tempo_build_info")
-                .help("What this process was built of")
+                .help("Version, revision and branch of this build")
                 .labelNames("version", "revision", "branch")
                 .register(metrics.getPrometheusRegistry())
                 .addLabelValues(build.version(), build.revision(), build.branch());
@@ -223,7 +223,7 @@ final class Shell implements AutoCloseable {
     void endsWith(String name, CompletableFuture<String> partFailure) {
         partFailure.thenAccept(
                 reason -> {
-                    log.error("{} has failed, the process ends: {}", name, reason);
+                    log.error("{} failed, shutting down: {}", name, reason);
                     readiness.services().stream()
                             .filter(service -> service.name().equals(name))
                             .forEach(service -> service.fail(reason));

@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  */
 final class JwtVerifier {
 
-    /** A key that the issuer has withdrawn is accepted for at most this long. */
+    /** Bounds the time until a key that the issuer has withdrawn is noticed. */
     private static final Duration KEYS_LIFETIME = Duration.ofMinutes(5);
 
     /** Known keys are used for this long while the issuer is unreachable. */

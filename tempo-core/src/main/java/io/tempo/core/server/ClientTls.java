@@ -8,14 +8,13 @@ import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
-/** TLS towards a server, as Prometheus' {@code tls_config} describes it. */
+/** Client-side TLS, as Prometheus' {@code tls_config} describes it. */
 public final class ClientTls {
 
     private ClientTls() {}
 
     /**
-     * Makes clients trust, and identify themselves, as configured. Their name for the server is not
-     * set here.
+     * Applies the configured CA certificates and client certificate. The server name is not set here.
      *
      * @param key of the block, for errors
      * @throws IOException naming the key, and the file, that cannot be used
@@ -26,7 +25,7 @@ public final class ClientTls {
         boolean secret = tls.key().isSet() || !tls.keyFile().isEmpty();
         if (certificate != secret) {
             throw new IOException(
-                    key + ": a certificate and its key belong together, and only one is set");
+                    key + ": a certificate and its key must both be set");
         }
         if (certificate) {
             clients.tls(

@@ -91,7 +91,7 @@ public final class ListenerTls {
         }
         if (!verified && authorities != null) {
             throw new IOException(
-                    "%s has authorities for clients, but client_auth_type %s checks no certificate; expected RequireAndVerifyClientCert or VerifyClientCertIfGiven"
+                    "%s has a client CA, but client_auth_type %s checks no certificate; expected RequireAndVerifyClientCert or VerifyClientCertIfGiven"
                             .formatted(key, type.isEmpty() ? "is not set and" : type));
         }
         ClientAuth auth =

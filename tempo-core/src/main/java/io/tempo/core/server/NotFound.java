@@ -17,9 +17,9 @@ public final class NotFound {
 
     /**
      * A 404 of one line; for a gRPC call a 200 whose status is UNIMPLEMENTED, which clients do not
-     * repeat.
+     * retry.
      *
-     * @param request null if it was not understood so far
+     * @param request null if its headers could not be parsed
      */
     public static AggregatedHttpResponse answer(RequestHeaders request) {
         MediaType type = request == null ? null : request.contentType();
@@ -34,7 +34,7 @@ public final class NotFound {
                         .add(
                                 "grpc-message",
                                 RawUnaryGrpcService.percentEncode(
-                                        "this port has no method " + request.path()))
+                                        "unknown method on this port: " + request.path()))
                         .build());
     }
 }

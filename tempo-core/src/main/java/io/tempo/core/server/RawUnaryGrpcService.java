@@ -90,11 +90,11 @@ public abstract class RawUnaryGrpcService implements HttpService {
         if (length != body.length() - PREFIX || bytes[0] < 0 || bytes[0] > 1) {
             throw new RequestException(
                     Status.Code.INTERNAL,
-                    "the gRPC frame says "
+                    "the gRPC frame declares "
                             + length
-                            + " bytes and "
+                            + " bytes, but "
                             + (body.length() - PREFIX)
-                            + " came");
+                            + " were received");
         }
         boolean packed = bytes[0] == 1;
         System.arraycopy(bytes, PREFIX, bytes, 0, (int) length);

@@ -68,13 +68,13 @@ public final class RequestBody implements AutoCloseable {
     void acquire(long more) throws RequestException {
         if (acquired + more > budget.limit()) {
             throw RequestException.neverFits(
-                    "the request body needs %d bytes of memory, and all bodies together may have %d: send smaller batches, or give the server more heap"
+                    "the request body needs %d bytes of memory, more than the limit of %d for all request bodies: send smaller batches, or give the server more heap"
                             .formatted(acquired + more, budget.limit()));
         }
         if (!budget.tryAcquire(more)) {
             throw new RequestException(
                     Status.Code.RESOURCE_EXHAUSTED,
-                    "the server holds as many request bodies as its memory allows ("
+                    "the memory for request bodies is exhausted ("
                             + budget.limit()
                             + " bytes): try again",
                     RETRY_AFTER);

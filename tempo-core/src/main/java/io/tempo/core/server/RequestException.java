@@ -71,16 +71,16 @@ public final class RequestException extends Exception {
             return refusal;
         }
         if (cause instanceof ClosedStreamException || cause instanceof ClosedSessionException) {
-            return new RequestException(Status.Code.CANCELLED, "the client has left");
+            return new RequestException(Status.Code.CANCELLED, "the client closed the connection");
         }
         if (cause instanceof OutOfMemoryError) {
-            log.error("a request is refused, for lack of memory", cause);
+            log.error("out of memory; refusing a request", cause);
             return new RequestException(
                     Status.Code.UNAVAILABLE,
-                    "the server has no memory left for the request: try again later",
+                    "the server is out of memory: try again later",
                     NO_MEMORY_DELAY);
         }
-        log.error("a request failed", cause);
+        log.error("request failed", cause);
         return new RequestException(Status.Code.INTERNAL, "internal error");
     }
 

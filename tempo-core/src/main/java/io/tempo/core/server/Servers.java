@@ -51,7 +51,7 @@ public final class Servers {
             InetSocketAddress address, ListenerTls tls, Gate gate, Duration stopTime) {
         if (address.isUnresolved()) {
             throw new IllegalArgumentException(
-                    "cannot listen at %s: there is no such host".formatted(address(address)));
+                    "cannot listen at %s: unknown host".formatted(address(address)));
         }
         ServerBuilder server =
                 Server.builder()

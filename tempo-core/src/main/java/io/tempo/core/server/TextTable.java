@@ -8,7 +8,7 @@ public final class TextTable {
 
     private final List<Object[]> rows = new ArrayList<>();
 
-    /** A table with the heads of its columns. */
+    /** A table with these column headings. */
     public TextTable(Object... heads) {
         rows.add(heads);
     }
@@ -16,7 +16,7 @@ public final class TextTable {
     /**
      * Adds a row.
      *
-     * @param cells as many as there are heads
+     * @param cells one for each column
      */
     public TextTable row(Object... cells) {
         rows.add(cells);

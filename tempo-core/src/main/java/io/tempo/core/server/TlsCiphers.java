@@ -35,7 +35,7 @@ final class TlsCiphers {
             // Go has two names that lack their end.
             String full = name.endsWith("_CHACHA20_POLY1305") ? name + "_SHA256" : name;
             if (!supported.contains(full)) {
-                throw new IOException(key + ": there is no cipher suite " + name);
+                throw new IOException(key + ": unknown cipher suite " + name);
             }
             known.add(full);
         }
