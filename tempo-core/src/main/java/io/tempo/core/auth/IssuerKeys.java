@@ -26,7 +26,7 @@ import java.text.ParseException;
 final class IssuerKeys implements JWKSetSource<SecurityContext> {
 
     private static final Logger log = LoggerFactory.getLogger(IssuerKeys.class);
-    private static final int TIMEOUT_MILLIS = 3000;
+    private static final int TIMEOUT_MILLIS = 10_000;
     private static final int MAX_BYTES = 1 << 20;
 
     private final AuthConfig.Oidc config;

@@ -48,7 +48,7 @@ final class JwtVerifier {
     /** A token with an unknown key triggers a download, but only twice in this time. */
     private static final Duration DOWNLOAD_INTERVAL = Duration.ofSeconds(1);
 
-    private static final Duration DOWNLOAD_WAIT = Duration.ofSeconds(10);
+    private static final Duration DOWNLOAD_WAIT = Duration.ofSeconds(25);
     private static final Duration CACHE_LIFETIME = Duration.ofMinutes(1);
 
     /** Characters of all cached tokens, which are larger than their identities. */
