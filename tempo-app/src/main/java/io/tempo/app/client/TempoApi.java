@@ -137,7 +137,8 @@ public final class TempoApi implements AutoCloseable {
             throw new CommandFailedException(
                     base + " did not respond within " + GoDuration.format(timeout));
         } catch (ExecutionException e) {
-            throw new CommandFailedException("request to " + base + " failed: " + why(e.getCause()));
+            throw new CommandFailedException(
+                    "request to " + base + " failed: " + why(e.getCause()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CommandFailedException("interrupted");

@@ -14,7 +14,8 @@ public final class ClientTls {
     private ClientTls() {}
 
     /**
-     * Applies the configured CA certificates and client certificate. The server name is not set here.
+     * Applies the configured CA certificates and client certificate. The server name is not set
+     * here.
      *
      * @param key of the block, for errors
      * @throws IOException naming the key, and the file, that cannot be used
@@ -24,8 +25,7 @@ public final class ClientTls {
         boolean certificate = !tls.cert().isEmpty() || !tls.certFile().isEmpty();
         boolean secret = tls.key().isSet() || !tls.keyFile().isEmpty();
         if (certificate != secret) {
-            throw new IOException(
-                    key + ": a certificate and its key must both be set");
+            throw new IOException(key + ": a certificate and its key must both be set");
         }
         if (certificate) {
             clients.tls(
