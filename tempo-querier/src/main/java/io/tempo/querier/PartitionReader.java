@@ -104,11 +104,8 @@ public final class PartitionReader {
                 yield new JobResult(new Answer.Traces(found, views.moment()), result.work());
             }
             case Task.OfTables<?> tables -> visit(job, tables, views.parts(), control);
-            case Task.OfTraces<?> traces -> {
-                TraceRun run = new TraceRun(traces, control);
-                views.parts().forEach(run::visit);
-                yield run.result();
-            }
+            case Task.OfTraces<?> traces ->
+                    TraceRun.of(traces, control, memory, run -> views.parts().forEach(run::visit));
         };
     }
 

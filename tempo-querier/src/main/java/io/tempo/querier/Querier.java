@@ -54,7 +54,8 @@ public final class Querier implements JobRunner {
         }
         return switch (job.task()) {
             case Task.OfTables<?> task -> visitTables(task, job.scope(), control);
-            case Task.OfTraces<?> task -> findTraces(task, job.scope(), control);
+            case Task.OfTraces<?> task ->
+                    TraceRun.of(task, control, memory, run -> visit(run, job.scope()));
         };
     }
 
@@ -99,8 +100,7 @@ public final class Querier implements JobRunner {
         }
     }
 
-    private JobResult findTraces(Task.OfTraces<?> task, Scope scope, JobControl control) {
-        TraceRun run = new TraceRun(task, control);
+    private void visit(TraceRun run, Scope scope) {
         switch (scope) {
             case Scope.Live live -> run.visit(live.part());
             case Scope.LocalBlock local -> run.visit(local.part());
@@ -115,6 +115,5 @@ public final class Querier implements JobRunner {
             }
             case Scope.Partitions recent -> throw notHere(recent);
         }
-        return run.result();
     }
 }

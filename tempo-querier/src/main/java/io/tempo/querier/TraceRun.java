@@ -31,10 +31,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** The places that one job asks for traces, one after the other. For one thread. */
 final class TraceRun {
+
+    /** Reserved for a trace that needs several answers: the columns of about 100,000 spans. */
+    private static final long LARGE_TRACE_BYTES = 128 << 20;
 
     private final long began = System.nanoTime();
     private final Task.OfTraces<?> task;
@@ -48,7 +52,30 @@ final class TraceRun {
     /** Where spans begin that were left out of a place's {@link SpanPage}. */
     private final List<Span> skipped = new ArrayList<>();
 
-    TraceRun(Task.OfTraces<?> task, JobControl control) {
+    /**
+     * Asks the places of a job. The size of a trace is known only once it is read, so the first read
+     * reserves no memory and never waits. If memory runs out, it begins again alone.
+     */
+    static JobResult of(
+            Task.OfTraces<?> task, JobControl control, TableMemory memory, Consumer<TraceRun> visits) {
+        boolean isLarge =
+                task instanceof Task.ReadTrace read && !read.begin().equals(TraceCombiner.BEGINNING);
+        try (var _ = memory.take(isLarge ? LARGE_TRACE_BYTES : 0, control::isCancelled)) {
+            return once(task, control, visits);
+        } catch (OutOfMemoryError e) {
+            try (var _ = memory.takeAll(control::isCancelled)) {
+                return once(task, control, visits);
+            }
+        }
+    }
+
+    private static JobResult once(Task.OfTraces<?> task, JobControl control, Consumer<TraceRun> visits) {
+        TraceRun run = new TraceRun(task, control);
+        visits.accept(run);
+        return run.result();
+    }
+
+    private TraceRun(Task.OfTraces<?> task, JobControl control) {
         this.task = task;
         this.control = control;
         this.spans =
@@ -90,7 +117,7 @@ final class TraceRun {
                                 : Optional.empty());
     }
 
-    JobResult result() {
+    private JobResult result() {
         Answer answer =
                 switch (task) {
                     case Task.FindTraces find -> new Answer.Places(places);

@@ -12,12 +12,14 @@ import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PatientControl;
 import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 
 class TableRunTest {
 
@@ -30,6 +32,23 @@ class TableRunTest {
     @BeforeEach
     void makeASpan() {
         spans.begin(1, 1, 0).time(task.startNanos() + 1, 1).end();
+    }
+
+    @Test
+    void aReadOfTracesBeginsAgainWhenMemoryRunsOut() {
+        AtomicInteger attempts = new AtomicInteger();
+        JobResult result =
+                TraceRun.of(
+                        new Task.FindTraces(List.of()),
+                        new PatientControl(),
+                        new TableMemory(1 << 20, () -> 0),
+                        run -> {
+                            if (attempts.incrementAndGet() == 1) {
+                                throw new OutOfMemoryError("for the test");
+                            }
+                        });
+        assertThat(attempts).hasValue(2);
+        assertThat(result.answer()).isEqualTo(new Answer.Places(List.of()));
     }
 
     @Test

@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * The literal text that every match of a regular expression contains. Searching for it is about
- * fifty times cheaper than running RE2/J, and rules out most values of a selective query. RE2 calls
- * this a prefilter. Immutable.
+ * The literal text that every match of a regular expression contains. Searching for it is much
+ * cheaper than running RE2/J, and rules out most values of a selective query. RE2 calls this a
+ * prefilter. Immutable.
  */
 public sealed interface RequiredText {
 
