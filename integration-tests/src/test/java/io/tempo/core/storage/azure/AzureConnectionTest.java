@@ -13,6 +13,7 @@ import com.azure.core.http.HttpResponse;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.files.FileFailure;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -69,9 +71,7 @@ class AzureConnectionTest {
         return requests.getLast().getHeaders().getValue(HttpHeaderName.AUTHORIZATION);
     }
 
-    @Test
-    void workloadIdentityExchangesTheTokenOfThePod(@TempDir Path folder) throws IOException {
-        Path token = Files.writeString(folder.resolve("token"), "token-of-the-pod");
+    private void openWithToken(Path token) throws IOException {
         open(
                 EMULATOR + "storage_account_name: a, use_federated_token: true",
                 Map.of(
@@ -79,6 +79,18 @@ class AzureConnectionTest {
                         "AZURE_TENANT_ID", "tenant",
                         "AZURE_FEDERATED_TOKEN_FILE", token.toString(),
                         "AZURE_AUTHORITY_HOST", "https://127.0.0.1:2/"));
+    }
+
+    @Test
+    void aMissingTokenFileIsNamedAndNotRetried(@TempDir Path folder) {
+        Path token = folder.resolve("token");
+        assertThatThrownBy(() -> openWithToken(token))
+                .hasMessageEndingWith(FileFailure.describe(new NoSuchFileException("" + token)));
+    }
+
+    @Test
+    void workloadIdentityExchangesTheTokenOfThePod(@TempDir Path folder) throws IOException {
+        openWithToken(Files.writeString(folder.resolve("token"), "token-of-the-pod"));
         assertThat(requests).hasSize(2);
         assertThat(requests.getFirst().getUrl())
                 .hasToString("https://127.0.0.1:2/tenant/oauth2/v2.0/token");

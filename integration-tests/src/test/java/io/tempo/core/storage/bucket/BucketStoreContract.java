@@ -200,7 +200,7 @@ public abstract class BucketStoreContract extends ObjectStoreContract {
     @Test
     void aSilentServerIsAskedAgain() throws IOException {
         store.put("t/x", bytes("content"));
-        useProxy(Duration.ofMillis(700), "");
+        useProxy(Duration.ofSeconds(2), "");
         AtomicBoolean first = new AtomicBoolean(true);
         faults.when(_ -> first.getAndSet(false) ? Fate.ANSWER_IS_HELD : Fate.PASSES);
         assertThat(store.get("t/x")).isEqualTo(bytes("content"));

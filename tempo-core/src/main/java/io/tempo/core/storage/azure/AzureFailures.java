@@ -5,11 +5,13 @@ import com.azure.core.exception.UnexpectedLengthException;
 import com.azure.core.http.HttpHeaderName;
 import com.azure.core.http.HttpResponse;
 
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.storage.bucket.RequestException;
 import io.tempo.core.storage.bucket.RequestException.Kind;
 
 import java.io.IOException;
 import java.net.ConnectException;
+import java.nio.file.FileSystemException;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -46,6 +48,9 @@ final class AzureFailures {
         }
         String reason = firstLine(e);
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+            if (cause instanceof FileSystemException tokenFile) {
+                return new RequestException(Kind.OTHER, FileFailure.describe(tokenFile), e);
+            }
             if (cause instanceof IOException
                     || cause instanceof TimeoutException
                     || cause instanceof XMLStreamException
