@@ -57,6 +57,7 @@
     <version.slf4j>2.0.20</version.slf4j>
     <version.thrift>0.25.0</version.thrift>
     <version.brave>6.3.1</version.brave>
+    <version.zipkin>2.27.1</version.zipkin>
     <version.zipkin-reporter>3.5.3</version.zipkin-reporter>
     <version.jaeger-client>1.8.1</version.jaeger-client>
     <version.jmh>1.37</version.jmh>

@@ -14,6 +14,7 @@
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-sdk</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-otlp</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.zipkin.zipkin2</groupId><artifactId>zipkin</artifactId><version>${version.zipkin}</version><scope>test</scope></dependency>
     <dependency><groupId>io.zipkin.brave</groupId><artifactId>brave</artifactId><version>${version.brave}</version><scope>test</scope></dependency>
     <dependency><groupId>io.zipkin.reporter2</groupId><artifactId>zipkin-reporter-brave</artifactId><version>${version.zipkin-reporter}</version><scope>test</scope></dependency>
     <dependency><groupId>io.zipkin.reporter2</groupId><artifactId>zipkin-sender-urlconnection</artifactId><version>${version.zipkin-reporter}</version><scope>test</scope></dependency>

@@ -34,15 +34,20 @@ export class Analysis {
   }
 
   /**
-   * Takes the text of a file: OTLP as JSON, one message, or one in each line.
+   * Takes the text of a file: OTLP as JSON, one message, or one in each line, among which may be warnings of the conversion.
    *
    * @param id which of its traces; the first if it is empty
    */
   openFile(text: string, id: string): { trace: Trace; ids: string[] } {
-    const whole = { resourceSpans: messagesIn(text).flatMap(resourceSpansIn) };
+    const messages = messagesIn(text);
+    const whole = { resourceSpans: messages.flatMap(resourceSpansIn) };
     this.addDetails(whole);
     const ids = traceIdsIn(whole);
-    return { trace: this.begin(outlineOf(whole, id || (ids[0] ?? ''))), ids };
+    const message = messages.flatMap(({ warning }) => warning ?? []).join('; ');
+    if (ids.length === 0) {
+      throw new Error(message || 'it has no spans');
+    }
+    return { trace: this.begin({ ...outlineOf(whole, id || ids[0]!), message: message && `In this file, ${message}.` }), ids };
   }
 
   /** As the spans would lie if all clocks were the same, and how far they were moved for that. */

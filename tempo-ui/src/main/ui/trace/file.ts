@@ -1,8 +1,38 @@
+import { ApiError, apiAddress, ask } from '../api/client';
 import { show } from '../state/url';
 
 let opened: File | undefined;
+const converted = new WeakMap<File, Promise<string>>();
 
-/** The file that was opened last; it stays in the browser. */
+/** Statuses with which the server says nothing about the content: it is away, or has no room. */
+const NOT_READ = [0, 413, 429, 502, 503, 504];
+
+/**
+ * The traces of a file as lines of OTLP/JSON. The server converts it with the code of `tempo import`, and stores nothing. If the server cannot take
+ * it, the file's own text is tried.
+ */
+export function otlpOf(file: File): Promise<string> {
+  let text = converted.get(file);
+  if (!text) {
+    text = convert(file);
+    converted.set(file, text);
+  }
+  return text;
+}
+
+async function convert(file: File): Promise<string> {
+  try {
+    return await (await ask(apiAddress('api/convert'), { method: 'POST', body: file, headers: { 'Content-Type': 'application/octet-stream' } })).text();
+  } catch (failure) {
+    const own = failure instanceof ApiError && NOT_READ.includes(failure.status) ? await file.text() : '';
+    if (!own.includes('"scopeSpans"')) {
+      throw failure;
+    }
+    return own;
+  }
+}
+
+/** The file that was opened last. */
 export function openedFile(): File | undefined {
   return opened;
 }

@@ -2,6 +2,7 @@ import { ApiError, askBytes, askJson, askProtobuf } from '../api/client';
 import type { EventOfSpan } from './analysis';
 import { analyst, WORTH_A_WORKER, type Analyst } from './analyst';
 import type { Move } from './clocks';
+import { otlpOf } from './file';
 import { attributesOfLarge, groupsOfLarge } from './largeTrace';
 import { idOf, type Trace } from './model';
 import { detailsIn, type Details, type OtlpTrace } from './otlp';
@@ -36,17 +37,18 @@ export class OpenTrace {
   }
 
   /**
-   * Reads a file, which stays in the browser.
+   * Reads a file, which is not stored.
    *
    * @param id which of its traces; the first if it is not given
    */
   static async ofFile(file: File, id: string | undefined, signal: AbortSignal): Promise<OpenTrace> {
-    const someone = analyst(file.size >= WORTH_A_WORKER, signal);
     try {
-      const { trace, ids } = await someone.openFile(await file.text(), id ?? '');
+      const text = await otlpOf(file);
+      const someone = analyst(text.length >= WORTH_A_WORKER, signal);
+      const { trace, ids } = await someone.openFile(text, id ?? '');
       return new OpenTrace(id ?? ids[0] ?? '', trace, someone, ids);
     } catch (failure) {
-      throw new ApiError(0, `${file.name} is no trace in OTLP's JSON: ${failure instanceof Error ? failure.message : String(failure)}`);
+      throw new ApiError(0, `${file.name} cannot be opened: ${failure instanceof Error ? failure.message : String(failure)}`);
     }
   }
 

@@ -53,6 +53,8 @@ export interface OtlpTrace {
   trace?: OtlpTrace;
   resourceSpans?: ResourceSpans[];
   batches?: ResourceSpans[];
+  /** About a part of a file that was skipped. */
+  warning?: string;
 }
 
 interface Received {
@@ -148,7 +150,7 @@ function parentsOf(ids: string[], spans: OtlpSpan[]): number[] {
   ids.forEach((id, i) => first.has(id) || first.set(id, i));
   const parents = spans.map((span, i) => {
     const id = idIn(span.parentSpanId);
-    if (id === '' || id === ids[i]) {
+    if (/^0*$/.test(id) || id === ids[i]) {
       return -1;
     }
     const known = first.get(id) ?? ids.push(id) - 1;

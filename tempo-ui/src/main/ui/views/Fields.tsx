@@ -5,11 +5,15 @@ import { narrowed, type Condition } from '../query/conditions';
 import { linkTo, useView, type View } from '../state/url';
 import { laidOut } from '../trace/laidOut';
 
+/** The attribute in which the distributor lists the keys that it has truncated. */
+const TRUNCATED = 'tempo.truncated_attributes';
+
 /** Attributes of one scope. Each value leads to a search for it. */
 export function Fields({ attributes, scope, filter = '' }: { attributes: Attribute[]; scope: string; filter?: string }) {
   const view = useView();
   const wanted = filter.trim().toLowerCase();
-  const shown = attributes.filter(({ key, value }) => `${key} ${textOf(value)}`.toLowerCase().includes(wanted)).sort((a, b) => (a.key < b.key ? -1 : 1));
+  const truncated = new Set(attributes.flatMap(({ key, value }) => (key === TRUNCATED ? (value?.arrayValue?.values ?? []).map(textOf) : [])));
+  const shown = attributes.filter(({ key, value }) => key !== TRUNCATED && `${key} ${textOf(value)}`.toLowerCase().includes(wanted)).sort((a, b) => (a.key < b.key ? -1 : 1));
   if (shown.length === 0) {
     return <p class="hint">{attributes.length === 0 ? 'no fields' : 'no field matches'}</p>;
   }
@@ -24,6 +28,11 @@ export function Fields({ attributes, scope, filter = '' }: { attributes: Attribu
               <FieldName name={key} />
             </dt>
             <dd class="text">
+              {truncated.has(key) && (
+                <p class="truncated">
+                  Truncated when it was received: raise <code>distributor.max_attribute_bytes</code> to keep such values whole.
+                </p>
+              )}
               <Text text={textOf(value)} />
             </dd>
             <dd class="next">

@@ -29,7 +29,7 @@ export function TraceView() {
         return OpenTrace.read(id ?? '', signal);
       }
       if (!opened) {
-        throw new ApiError(0, `${file} is no longer open: files stay in the browser, and only while the page does. Drop it here again.`);
+        throw new ApiError(0, `${file} is no longer open: files are not stored, and are forgotten with the page. Drop it here again.`);
       }
       return OpenTrace.ofFile(opened, id, signal);
     },

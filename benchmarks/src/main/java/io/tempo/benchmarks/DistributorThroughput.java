@@ -7,7 +7,6 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
 import io.tempo.core.server.Gate;
-import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.distributor.Distributor;
 import io.tempo.distributor.IngestionLimits;
@@ -15,11 +14,8 @@ import io.tempo.distributor.Receivers;
 
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Optional;
 
 /**
  * How many spans a distributor takes from OTLP requests to the acknowledgements of a running
@@ -41,13 +37,13 @@ import java.util.Optional;
 public final class DistributorThroughput {
 
     private static final long WARM_UP_SPANS = 1_000_000;
-    private static final int MAX_BODY_BYTES = 20 << 20;
     private static final IngestionLimits NO_LIMITS =
-            new IngestionLimits(Long.MAX_VALUE, Long.MAX_VALUE, false);
+            new IngestionLimits(Long.MAX_VALUE, Long.MAX_VALUE, false, 0);
 
     private DistributorThroughput() {}
 
     public static void main(String[] arguments) throws Exception {
+        int port = Integer.parseInt(arguments[3]);
         Config config =
                 ConfigLoader.fromYaml(
                         """
@@ -56,22 +52,26 @@ public final class DistributorThroughput {
                             address: %s
                             topic: %s
                             auto_create_topic_default_partitions: %s
+                        distributor:
+                          receivers:
+                            otlp:
+                              protocols:
+                                http: {endpoint: ":%d"}
+                                grpc: {endpoint: ":%d", max_recv_msg_size_mib: 20}
                         """
-                                .formatted(arguments[0], arguments[1], arguments[2]));
-        int port = Integer.parseInt(arguments[3]);
+                                .formatted(arguments[0], arguments[1], arguments[2], port, port + 1));
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         long heap = Runtime.getRuntime().maxMemory();
         try (KafkaSpanSink sink = new KafkaSpanSink(config.ingest().kafka(), registry);
                 Receivers receivers =
                         new Receivers(
-                                new Distributor(sink, tenant -> NO_LIMITS, Duration.ZERO, registry),
+                                new Distributor(sink, tenant -> NO_LIMITS, config.distributor(), registry),
                                 Gate.open(false),
                                 new MemoryBudget(heap / 8))) {
             while (sink.unreadyReason() != null) {
                 Thread.sleep(50);
             }
-            receivers.startHttp(new InetSocketAddress(port), ListenerTls.NONE, MAX_BODY_BYTES, Optional.empty());
-            receivers.startGrpc(new InetSocketAddress(port + 1), ListenerTls.NONE, MAX_BODY_BYTES);
+            receivers.start(config.distributor().receivers(), false);
             System.out.println("ready");
             measure(registry, Long.parseLong(arguments[4]) * 1_000_000);
         }

@@ -79,6 +79,33 @@ class TraceTest {
     }
 
     @Test
+    void aFileOfJaegerOpensWithItsWarningsAndMarks(Browser browser, RunningTempo tempo) {
+        browser.open(tempo.address("/ui/?p=status"));
+        browser.see("h1", "Ready");
+        browser.drop(
+                "jaeger.json",
+                """
+                {"data": [{"spans": [{"traceID": "a", "spanID": "b", "operationName": "Chat",
+                  "startTime": 1767225600000000, "duration": 900, "processID": "p1"}],
+                  "processes": {"p1": {"serviceName": "assistant"}}}]}
+                {"data": [{"spa\
+                """);
+        browser.see(".heading h1", "assistant Chat");
+        browser.see(".note", "the last record is incomplete");
+        browser.drop(
+                "cut.json",
+                FILE.replace(
+                        "\"attributes\": [{\"key\": \"db.",
+                        """
+                        "attributes": [{"key": "tempo.truncated_attributes",
+                          "value": {"arrayValue": {"values": [{"stringValue": "db.query.text"}]}}}, {"key": "db.\
+                        """));
+        browser.see(".heading h1", "Charge");
+        browser.type(".waterfall", Keys.HOME, Keys.ARROW_DOWN, Keys.ENTER);
+        browser.see(".details .truncated", "distributor.max_attribute_bytes");
+    }
+
+    @Test
     void aDroppedFileOpensInTheBrowser(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/?p=status"));
         browser.see("h1", "Ready");

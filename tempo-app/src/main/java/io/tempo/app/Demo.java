@@ -39,7 +39,7 @@ final class Demo implements Server.Companion {
                 || config.distributor()
                         .receivers()
                         .otlpHttp()
-                        .filter(http -> http.tls().isEmpty())
+                        .filter(http -> http.server().tls().isEmpty())
                         .isEmpty()) {
             System.err.println(
                     "tempo demo needs -target=all, one tenant, local storage and OTLP/HTTP without"

@@ -2,6 +2,7 @@ package io.tempo.app;
 
 import io.tempo.app.blocks.BlocksCommand;
 import io.tempo.app.export.ExportCommand;
+import io.tempo.app.export.ImportCommand;
 import io.tempo.app.loadgen.LoadGenCommand;
 import io.tempo.app.process.TempoProcess;
 import io.tempo.app.query.QueryCommand;
@@ -35,6 +36,7 @@ final class TempoCommand implements Callable<Integer> {
                     BlocksCommand.class,
                     RedactCommand.class,
                     ExportCommand.class,
+                    ImportCommand.class,
                     TokenCommand.class,
                     LoadGenCommand.class);
 

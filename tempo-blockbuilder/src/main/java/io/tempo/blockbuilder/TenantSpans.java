@@ -58,7 +58,7 @@ final class TenantSpans {
             tooLargeExample = batch.traceId(admission.tooLargeExample).toString();
         }
         tooLarge += admission.refused;
-        appender.appendAllBut(batch, admission.refusedSpans, admission.refused);
+        appender.appendAllBut(admission.marked(batch), admission.refusedSpans, admission.refused);
     }
 
     /** All that was added. */

@@ -228,7 +228,8 @@ class BlockBuilderTest {
             Map<BlockKey, Map<ResourceSpans, Integer>> blocks = StoredSpans.of(store);
             assertThat(blocks.get(new BlockKey(ACME, new Section(0, 0, T0).blockId(ACME))).keySet())
                     .extracting(s -> s.getScopeSpans(0).getSpans(0).getSpanId().byteAt(7))
-                    .containsExactlyInAnyOrder((byte) 1, (byte) 2, (byte) 5);
+                    .as("the id of the marker span ends with E")
+                    .containsExactlyInAnyOrder((byte) 1, (byte) 2, (byte) 5, (byte) 'E');
             assertThat(blocks.get(new BlockKey(ACME, new Section(0, 3, T0 + 10_000).blockId(ACME))))
                     .hasSize(1);
         }

@@ -1,11 +1,15 @@
 package io.tempo.distributor;
 
+import com.fasterxml.jackson.databind.JsonNode;
+
 import io.grpc.Status;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.config.DistributorConfig;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.AttributeTruncation;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
@@ -18,33 +22,48 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Checks an export request and hands its spans on: size against the tenant's rate, structure, ids,
- * then the sink. Spans that are wrong by themselves are left out and counted; the others are
- * stored. Thread-safe.
+ * Validates an export request, applies the tenant's rate limit, truncates long attributes, and
+ * passes the spans to the sink. Invalid spans are discarded and counted; the others are stored.
+ * Thread-safe.
  */
 public final class Distributor {
+
+    private static final Receipt NO_SPANS = new Receipt(0, "the request contains no spans");
 
     private final SpanSink sink;
     private final Function<TenantId, IngestionLimits> limits;
     private final Duration retryAfter;
     private final DistributorMetrics metrics;
+    private final SpanDebugging debugging;
+    private final ServiceCounts services = new ServiceCounts();
+    private final Warnings warnings = new Warnings(Distributor.class);
     private final Map<TenantId, RateLimiter> limiters = RecentTenants.newMap();
 
     /**
      * A distributor.
      *
-     * @param limits the limits of a tenant now
-     * @param retryAfter what a client over its rate is told to wait; zero: nothing is said
+     * @param limits the current limits of a tenant
      */
     public Distributor(
             SpanSink sink,
             Function<TenantId, IngestionLimits> limits,
-            Duration retryAfter,
+            DistributorConfig config,
             MeterRegistry registry) {
         this.sink = sink;
         this.limits = limits;
-        this.retryAfter = retryAfter;
+        this.retryAfter = config.retryAfterOnResourceExhausted();
         this.metrics = new DistributorMetrics(registry);
+        this.debugging = new SpanDebugging(config, registry);
+    }
+
+    /** What this process has received, truncated and refused, by service; see {@code api.md}. */
+    public JsonNode status() {
+        return services.toJson();
+    }
+
+    /** The counters of a receiver, to pass to {@link #ingest}. */
+    Transport transport(String receiver, String transport) {
+        return metrics.transport(receiver, transport);
     }
 
     /**
@@ -52,7 +71,7 @@ public final class Distributor {
      * {@code body}; blocks until they are stored.
      *
      * @throws RequestException INVALID_ARGUMENT if the request is malformed or none of its spans is
-     *     right; RESOURCE_EXHAUSTED if the tenant is over its rate; {@link
+     *     valid; RESOURCE_EXHAUSTED if the tenant is over its rate; {@link
      *     RequestException#neverFits} if the request is larger than the tenant's burst; UNAVAILABLE
      *     if nothing can be stored now
      */
@@ -63,28 +82,40 @@ public final class Distributor {
         try {
             batch = OtlpScanner.scan(body, 0, length);
         } catch (OtlpException e) {
+            transport.refusedMessages().increment();
             throw new RequestException(
                     Status.Code.INVALID_ARGUMENT,
                     "the request is not a valid OTLP message: " + e.getMessage());
         }
         int received = batch.spanCount() + batch.rejectedSpans();
         if (received == 0) {
-            return Receipt.ALL;
+            return length == 0 ? Receipt.ALL : NO_SPANS;
         }
+        ServiceCounts.Request counts = services.received(tenant, batch);
         try {
-            limitRate(tenant, length, received);
-            Receipt receipt = store(tenant, batch, length, received);
-            metrics.accepted(transport, received - receipt.rejectedSpans());
-            metrics.refused(transport, receipt.rejectedSpans());
+            IngestionLimits limit = limits.apply(tenant);
+            limitRate(tenant, limit, length, received);
+            metrics.received(tenant, length, received);
+            Receipt receipt = store(tenant, batch, limit.maxAttributeBytes(), counts);
+            transport.accepted().increment(received - receipt.rejectedSpans());
+            transport.refused().increment(receipt.rejectedSpans());
             return receipt;
         } catch (RequestException e) {
-            metrics.refused(transport, received);
+            transport.refused().increment(received);
+            counts.refusedAll(e.getMessage());
+            debugging.discardedAll(tenant, batch, e.getMessage());
+            warnings.warn(
+                    List.of(tenant, e.code()),
+                    "refused a request of tenant {} with {} spans: {}",
+                    tenant,
+                    received,
+                    e.getMessage());
             throw e;
         }
     }
 
-    private void limitRate(TenantId tenant, int bytes, int spans) throws RequestException {
-        IngestionLimits limit = limits.apply(tenant);
+    private void limitRate(TenantId tenant, IngestionLimits limit, int bytes, int spans)
+            throws RequestException {
         // Clients and alerts look for the first word of the messages.
         if (bytes > limit.burstBytes()) {
             metrics.discarded(tenant, "rate_limited", spans);
@@ -113,45 +144,78 @@ public final class Distributor {
                 retry ? retryAfter : null);
     }
 
-    private Receipt store(TenantId tenant, SpanBatch batch, int bytes, int received)
+    private Receipt store(
+            TenantId tenant, SpanBatch batch, int maxAttributeBytes, ServiceCounts.Request counts)
             throws RequestException {
-        metrics.received(tenant, bytes, received);
-        for (SpanRejection rejection : batch.rejections()) {
+        debugging.received(tenant, batch);
+        List<SpanRejection> rejections = batch.rejections();
+        for (SpanRejection rejection : rejections) {
             metrics.discarded(tenant, rejection.reason().label(), rejection.spans());
         }
         if (batch.spanCount() == 0) {
             throw new RequestException(
-                    Status.Code.INVALID_ARGUMENT, batch.rejections().getFirst().example());
+                    Status.Code.INVALID_ARGUMENT, rejections.getFirst().example());
         }
         PushResult stored;
         try {
-            stored = sink.push(tenant, batch);
+            stored = sink.push(tenant, truncate(tenant, batch, maxAttributeBytes, counts));
         } catch (IngestBackpressureException e) {
             throw new RequestException(Status.Code.UNAVAILABLE, e.getMessage(), e.retryAfter());
         }
         int rejected = batch.rejectedSpans() + stored.refusedSpans();
-        return rejected == 0
-                ? Receipt.ALL
-                : new Receipt(rejected, explain(batch.rejections(), stored.refusals()));
-    }
-
-    private static String explain(
-            List<SpanRejection> rejections, List<PushResult.Refusal> refusals) {
-        StringBuilder text = new StringBuilder();
+        if (rejected == 0) {
+            return Receipt.ALL;
+        }
+        StringBuilder message = new StringBuilder();
         for (SpanRejection r : rejections) {
-            append(text, r.spans(), r.reason().label(), r.example());
+            discarded(tenant, r.spans(), r.reason().label(), r.example(), message);
         }
-        for (PushResult.Refusal r : refusals) {
-            append(text, r.spans(), r.reason(), r.message());
+        if (!rejections.isEmpty()) {
+            counts.refusedInvalid(rejections.getFirst().example());
         }
-        return text.toString();
+        for (PushResult.Refusal r : stored.refusals()) {
+            discarded(tenant, r.spans(), r.reason(), r.message(), message);
+            counts.refused(r);
+            debugging.discarded(tenant, batch, r.indexes().stream(), r.reason());
+        }
+        return new Receipt(rejected, message.toString());
     }
 
-    private static void append(StringBuilder text, int spans, String reason, String example) {
-        if (!text.isEmpty()) {
-            text.append("; ");
+    private SpanBatch truncate(
+            TenantId tenant, SpanBatch batch, int maxBytes, ServiceCounts.Request counts) {
+        return AttributeTruncation.apply(
+                batch,
+                maxBytes,
+                cut -> {
+                    metrics.truncated(tenant, cut.scope());
+                    counts.truncated(cut.resource());
+                    warnings.warn(
+                            List.of(tenant, "truncated"),
+                            "truncated attribute {} of service {}, tenant {}, from {} to {} bytes;"
+                                    + " raise distributor.max_attribute_bytes, or the tenant's"
+                                    + " ingestion.max_attribute_bytes, to keep such values whole",
+                            cut.key(),
+                            counts.service(cut.resource()),
+                            tenant,
+                            cut.bytes(),
+                            maxBytes);
+                });
+    }
+
+    /** Logs discarded spans, and adds them to the message for the client. */
+    private void discarded(
+            TenantId tenant, int spans, String reason, String example, StringBuilder message) {
+        warnings.warn(
+                List.of(tenant, reason),
+                "discarded {} spans of tenant {}, reason {}: {}",
+                spans,
+                tenant,
+                reason,
+                example);
+        if (!message.isEmpty()) {
+            message.append("; ");
         }
-        text.append(spans).append(spans == 1 ? " span" : " spans").append(" refused as ");
-        text.append(reason).append(": ").append(example);
+        message.append(spans).append(spans == 1 ? " span" : " spans").append(" refused as ");
+        message.append(reason).append(": ").append(example);
     }
 }

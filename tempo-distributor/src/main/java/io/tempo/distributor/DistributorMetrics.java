@@ -2,8 +2,11 @@ package io.tempo.distributor;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TenantId;
 
+import java.util.Locale;
 import java.util.Map;
 
 /** The distributor's counters, under the names that Tempo's dashboards use. */
@@ -11,24 +14,23 @@ final class DistributorMetrics {
 
     private final MeterRegistry registry;
     private final Map<TenantId, PerTenant> tenants = RecentTenants.newMap();
-    private final Counter[] accepted = new Counter[Transport.values().length];
-    private final Counter[] refused = new Counter[Transport.values().length];
 
     private record PerTenant(Counter ingressBytes, Counter receivedBytes, Counter receivedSpans) {}
 
     DistributorMetrics(MeterRegistry registry) {
         this.registry = registry;
-        for (Transport transport : Transport.values()) {
-            accepted[transport.ordinal()] = receiver("tempo_receiver_accepted_spans", transport);
-            refused[transport.ordinal()] = receiver("tempo_receiver_refused_spans", transport);
-        }
     }
 
-    private Counter receiver(String name, Transport transport) {
-        return Counter.builder(name)
-                .tag("receiver", "otlp/otlp_receiver")
-                .tag("transport", transport.label())
-                .register(registry);
+    /**
+     * @param receiver {@code otlp}, {@code jaeger}, {@code zipkin} or {@code kafka}
+     */
+    Transport transport(String receiver, String transport) {
+        Tags tags =
+                Tags.of("receiver", receiver + "/" + receiver + "_receiver", "transport", transport);
+        return new Transport(
+                registry.counter("tempo_receiver_accepted_spans", tags),
+                registry.counter("tempo_receiver_refused_spans", tags),
+                registry.counter("tempo_receiver_refused_messages_total", tags));
     }
 
     void ingress(TenantId tenant, int bytes) {
@@ -41,12 +43,18 @@ final class DistributorMetrics {
         counters.receivedSpans.increment(spans);
     }
 
-    void accepted(Transport transport, int spans) {
-        accepted[transport.ordinal()].increment(spans);
-    }
-
-    void refused(Transport transport, int spans) {
-        refused[transport.ordinal()].increment(spans);
+    void truncated(TenantId tenant, AttributeScope scope) {
+        String label =
+                scope == AttributeScope.INSTRUMENTATION
+                        ? "scope"
+                        : scope.name().toLowerCase(Locale.ROOT);
+        registry.counter(
+                        "tempo_distributor_attributes_truncated_total",
+                        "tenant",
+                        tenant.value(),
+                        "scope",
+                        label)
+                .increment();
     }
 
     void discarded(TenantId tenant, String reason, int spans) {

@@ -17,20 +17,13 @@ import java.util.concurrent.Executor;
 /** Spans over gRPC: calls of one method whose messages are of one format. */
 final class GrpcReceiver extends RawUnaryGrpcService {
 
-    private final Distributor distributor;
+    private final Inlet inlet;
     private final Executor workers;
-    private final WireFormat format;
 
-    GrpcReceiver(
-            Distributor distributor,
-            MemoryBudget budget,
-            int maxMessageLength,
-            Executor workers,
-            WireFormat format) {
+    GrpcReceiver(Inlet inlet, MemoryBudget budget, int maxMessageLength, Executor workers) {
         super(budget, maxMessageLength);
-        this.distributor = distributor;
+        this.inlet = inlet;
         this.workers = workers;
-        this.format = format;
     }
 
     @Override
@@ -39,15 +32,13 @@ final class GrpcReceiver extends RawUnaryGrpcService {
         return CompletableFuture.supplyAsync(() -> ingest(ctx, request, message), workers);
     }
 
-    private byte[] ingest(
-            ServiceRequestContext ctx, HttpRequest request, RequestBody message) {
+    private byte[] ingest(ServiceRequestContext ctx, HttpRequest request, RequestBody message) {
         try (message) {
             var tenant = Admission.of(ctx).tenant();
             unframe(request, message);
-            var otlp = format.toOtlp(message.bytes(), message.length());
             Receipt receipt =
-                    distributor.ingest(tenant, otlp.bytes(), otlp.length(), Transport.GRPC);
-            return format.accepted(receipt).body();
+                    inlet.ingest(tenant, message.bytes(), message.length(), message::acquire);
+            return inlet.format().accepted(receipt).body();
         } catch (RequestException e) {
             throw new CompletionException(e);
         }

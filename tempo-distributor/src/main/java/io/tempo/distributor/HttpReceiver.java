@@ -12,6 +12,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
+import io.tempo.core.config.ReceiversConfig;
 import io.tempo.core.server.Admission;
 import io.tempo.core.server.BodyDecoder;
 import io.tempo.core.server.MemoryBudget;
@@ -22,36 +23,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Spans over HTTP: bodies that are posted to one path, packed or not, in the format that their
- * {@code Content-Type} names. Refusals that pass by themselves say in {@code Retry-After} when to
- * try again.
+ * Spans over HTTP: bodies that are posted, compressed or not, in one of a receiver's formats.
+ * Temporary refusals say in {@code Retry-After} when to try again.
  */
 final class HttpReceiver implements HttpService {
 
     private static final Logger log = LoggerFactory.getLogger(HttpReceiver.class);
 
-    private final Distributor distributor;
+    private final ReceiversConfig.Http config;
+    private final List<Receiver.HttpFormat> formats;
+
+    /** One for each format. */
+    private final List<Inlet> inlets;
+
     private final MemoryBudget budget;
-    private final int maxBodyLength;
     private final Executor workers;
-    private final List<WireFormat> formats;
 
     HttpReceiver(
+            Receiver.Http receiver,
             Distributor distributor,
             MemoryBudget budget,
-            int maxBodyLength,
-            Executor workers,
-            List<WireFormat> formats) {
-        this.distributor = distributor;
+            Executor workers) {
+        this.config = receiver.server();
+        this.formats = receiver.formats();
+        this.inlets =
+                formats.stream()
+                        .map(f -> new Inlet(distributor, receiver, f.transport(), f.wire()))
+                        .toList();
         this.budget = budget;
-        this.maxBodyLength = maxBodyLength;
         this.workers = workers;
-        this.formats = List.copyOf(formats);
     }
 
     @Override
@@ -61,19 +69,20 @@ final class HttpReceiver implements HttpService {
                     HttpStatus.METHOD_NOT_ALLOWED,
                     "spans are sent by POST, not " + request.method());
         }
-        WireFormat format = format(request.contentType());
-        if (format == null) {
+        Inlet inlet = inlet(request);
+        if (inlet == null) {
             String known =
                     formats.stream()
-                            .map(f -> f.mediaType().toString())
+                            .map(Receiver.HttpFormat::mediaType)
                             .collect(Collectors.joining(" or "));
             return refuse(
                     HttpStatus.UNSUPPORTED_MEDIA_TYPE,
                     "unsupported Content-Type " + request.contentType() + ": expected " + known);
         }
+        WireFormat format = inlet.format();
         return HttpResponse.of(
-                RequestBody.collect(ctx, request, budget, maxBodyLength)
-                        .thenApplyAsync(body -> ingest(ctx, request, body, format), workers)
+                read(ctx, request)
+                        .thenApplyAsync(body -> ingest(ctx, request, body, inlet), workers)
                         .handle(
                                 (receipt, failure) ->
                                         failure == null
@@ -81,19 +90,29 @@ final class HttpReceiver implements HttpService {
                                                 : refuse(failure, format)));
     }
 
-    private WireFormat format(MediaType type) {
-        if (type != null) {
-            for (WireFormat format : formats) {
-                if (type.is(format.mediaType())) {
-                    return format;
-                }
+    private Inlet inlet(HttpRequest request) {
+        for (int i = 0; i < formats.size(); i++) {
+            if (formats.get(i).matches(request.headers())) {
+                return inlets.get(i);
             }
         }
         return null;
     }
 
+    private CompletableFuture<RequestBody> read(ServiceRequestContext ctx, HttpRequest request) {
+        CompletableFuture<RequestBody> body =
+                RequestBody.collect(ctx, request, budget, config.maxBodyBytes());
+        if (config.readTimeout().isZero()) {
+            return body;
+        }
+        long millis = ReceiverServers.atMostLongest(config.readTimeout()).toMillis();
+        Future<?> timeout =
+                ctx.eventLoop().schedule(ctx::timeoutNow, millis, TimeUnit.MILLISECONDS);
+        return body.whenComplete((read, failure) -> timeout.cancel(false));
+    }
+
     private Receipt ingest(
-            ServiceRequestContext ctx, HttpRequest request, RequestBody body, WireFormat format) {
+            ServiceRequestContext ctx, HttpRequest request, RequestBody body, Inlet inlet) {
         try (body) {
             String encoding = request.headers().get(HttpHeaderNames.CONTENT_ENCODING, "");
             if (!BodyDecoder.supports(encoding)) {
@@ -101,9 +120,8 @@ final class HttpReceiver implements HttpService {
                         Status.Code.INVALID_ARGUMENT, "unsupported Content-Encoding: " + encoding);
             }
             var tenant = Admission.of(ctx).tenant();
-            BodyDecoder.decode(body, encoding, maxBodyLength);
-            var otlp = format.toOtlp(body.bytes(), body.length());
-            return distributor.ingest(tenant, otlp.bytes(), otlp.length(), Transport.HTTP);
+            BodyDecoder.decode(body, encoding, config.maxBodyBytes());
+            return inlet.ingest(tenant, body.bytes(), body.length(), body::acquire);
         } catch (RequestException e) {
             throw new CompletionException(e);
         }
@@ -113,7 +131,7 @@ final class HttpReceiver implements HttpService {
         return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, why);
     }
 
-    private static HttpResponse refuse(Throwable failure, WireFormat format) {
+    static HttpResponse refuse(Throwable failure, WireFormat format) {
         RequestException refusal = RequestException.of(failure, log);
         return respond(format.refused(refusal), refusal);
     }

@@ -6,13 +6,16 @@ package io.tempo.distributor;
  * @param rateBytes bytes a second
  * @param burstBytes most bytes at once
  * @param retryInfo whether a refusal tells the client when to try again
+ * @param maxAttributeBytes longer attribute keys and string values are truncated; 0 for no limit
  * @param sharedBy distributors that divide the rate equally, at least 1; each has the whole burst
  */
-public record IngestionLimits(long rateBytes, long burstBytes, boolean retryInfo, int sharedBy) {
+public record IngestionLimits(
+        long rateBytes, long burstBytes, boolean retryInfo, int maxAttributeBytes, int sharedBy) {
 
     /** Limits that each distributor applies in full. */
-    public IngestionLimits(long rateBytes, long burstBytes, boolean retryInfo) {
-        this(rateBytes, burstBytes, retryInfo, 1);
+    public IngestionLimits(
+            long rateBytes, long burstBytes, boolean retryInfo, int maxAttributeBytes) {
+        this(rateBytes, burstBytes, retryInfo, maxAttributeBytes, 1);
     }
 
     /** The bytes a second that this distributor allows. */

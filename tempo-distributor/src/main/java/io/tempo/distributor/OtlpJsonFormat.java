@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.server.RequestException;
+import io.tempo.distributor.format.OtlpAssembler;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -16,12 +17,8 @@ import java.time.Duration;
 final class OtlpJsonFormat implements WireFormat {
 
     @Override
-    public MediaType mediaType() {
-        return MediaType.JSON.withoutParameters();
-    }
-
-    @Override
-    public OtlpRequest toOtlp(byte[] body, int length) throws RequestException {
+    public OtlpRequest toOtlp(byte[] body, int length, OtlpAssembler.Memory memory)
+            throws RequestException {
         try {
             byte[] converted = OtlpJson.toProtobuf(body, 0, length);
             return new OtlpRequest(converted, converted.length);

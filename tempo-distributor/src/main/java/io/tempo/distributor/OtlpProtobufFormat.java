@@ -6,6 +6,7 @@ import io.opentelemetry.proto.collector.trace.v1.ExportTracePartialSuccess;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceResponse;
 import io.tempo.core.server.RawUnaryGrpcService;
 import io.tempo.core.server.RequestException;
+import io.tempo.distributor.format.OtlpAssembler;
 
 /** OTLP protobuf, over HTTP and gRPC. Refusals over HTTP are a {@code google.rpc.Status}. */
 final class OtlpProtobufFormat implements WireFormat {
@@ -16,12 +17,7 @@ final class OtlpProtobufFormat implements WireFormat {
     private static final Answer ALL = new Answer(200, TYPE, new byte[] {0x0A, 0x00});
 
     @Override
-    public MediaType mediaType() {
-        return TYPE;
-    }
-
-    @Override
-    public OtlpRequest toOtlp(byte[] body, int length) {
+    public OtlpRequest toOtlp(byte[] body, int length, OtlpAssembler.Memory memory) {
         return new OtlpRequest(body, length);
     }
 

@@ -1,58 +1,56 @@
 package io.tempo.distributor;
 
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
-import io.netty.channel.ChannelOption;
-import io.tempo.core.config.CorsConfig;
+import io.tempo.core.config.ReceiversConfig;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.CrossOrigin;
 import io.tempo.core.server.Gate;
-import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.NotFound;
 import io.tempo.core.server.Servers;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 
 /**
- * The listeners that applications send spans to. Requests are checked and stored on virtual
+ * Runs the receivers that applications send spans to. Requests are checked and stored on virtual
  * threads, at most as many as the memory budget of their bodies allows.
  */
 public final class Receivers implements AutoCloseable {
 
-    private static final String OTLP_HTTP_PATH = "/v1/traces";
-    private static final String OTLP_GRPC_PATH =
-            "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
-
-    private static final WireFormat PROTOBUF = new OtlpProtobufFormat();
-    private static final WireFormat JSON = new OtlpJsonFormat();
-
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration STOP_TIME = Duration.ofSeconds(3);
-
-    /** Bodies are read in pieces of up to this size; each passes through all of the HTTP stack. */
-    private static final int PIECE_BYTES = 1 << 18;
+    private static final Logger log = LoggerFactory.getLogger(Receivers.class);
 
     private final ExecutorService workers =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("ingest-", 0).factory());
     private final List<Server> servers = new ArrayList<>();
+
+    /** The receivers that are not servers. */
+    private final List<AutoCloseable> others = new ArrayList<>();
+
+    private final Map<String, Integer> ports = new HashMap<>();
 
     private final Distributor distributor;
     private final Gate gate;
     private final MemoryBudget budget;
 
     /**
-     * Receivers that store nothing until {@link #startHttp} and {@link #startGrpc}.
+     * Receivers that store nothing until {@link #start}.
      *
      * @param gate checks requests and finds their tenants
      * @param budget bytes of request bodies held at the same time
@@ -64,77 +62,133 @@ public final class Receivers implements AutoCloseable {
     }
 
     /**
-     * Listens for OTLP over HTTP; gives the port in use.
+     * Finds what would keep receivers from starting, without listening or connecting.
      *
-     * @param maxBodyLength most bytes of a body, packed or not
-     * @param cors which web pages may send spans; absent for none
-     * @throws IOException naming a port that is taken
+     * @param problems gets at most one for each receiver; it names the key
      */
-    public int startHttp(
-            InetSocketAddress address,
-            ListenerTls tls,
-            int maxBodyLength,
-            Optional<CorsConfig> cors)
-            throws IOException {
-        ServerBuilder builder = builder(address, tls);
-        builder.service(
-                OTLP_HTTP_PATH,
-                new HttpReceiver(
-                                distributor,
-                                budget,
-                                maxBodyLength,
-                                workers,
-                                List.of(PROTOBUF, JSON))
-                        .decorate(Access.WRITE)
-                        .decorate(CrossOrigin.forSpans(cors)));
-        return start(builder);
+    public static void check(ReceiversConfig config, Consumer<String> problems) {
+        for (Receiver receiver : Receiver.all(config)) {
+            try {
+                switch (receiver) {
+                    case Receiver.Http http -> ReceiverServers.tls(http, http.server().tls());
+                    case Receiver.Grpc grpc -> ReceiverServers.tls(grpc, grpc.server().tls());
+                    case Receiver.Kafka kafka -> KafkaReceiver.settings(kafka.consumer());
+                    case Receiver.Udp _ -> {}
+                }
+            } catch (IOException | IllegalArgumentException e) {
+                problems.accept(e.getMessage());
+            }
+        }
     }
 
     /**
-     * Listens for OTLP over gRPC; gives the port in use.
+     * Starts the configured receivers. After a failure, {@link #close} stops those that started.
      *
-     * @param maxMessageLength most bytes of a message, packed or not
-     * @throws IOException naming a port that is taken
+     * @param multitenancy whether UDP and Kafka receivers write to their configured tenant
+     * @throws IOException naming a port that is taken, or a key whose file cannot be used
      */
-    public int startGrpc(InetSocketAddress address, ListenerTls tls, int maxMessageLength)
-            throws IOException {
-        ServerBuilder builder = builder(address, tls);
+    public void start(ReceiversConfig config, boolean multitenancy) throws IOException {
+        for (Receiver receiver : Receiver.all(config)) {
+            switch (receiver) {
+                case Receiver.Http http -> start(http);
+                case Receiver.Grpc grpc -> start(grpc);
+                case Receiver.Udp udp -> start(udp, multitenancy);
+                case Receiver.Kafka kafka -> start(kafka, multitenancy);
+            }
+        }
+    }
+
+    private void start(Receiver.Http http) throws IOException {
+        ServerBuilder builder = ReceiverServers.http(http, gate);
         builder.service(
-                OTLP_GRPC_PATH,
-                new GrpcReceiver(distributor, budget, maxMessageLength, workers, PROTOBUF)
+                http.route(),
+                new HttpReceiver(http, distributor, budget, workers)
+                        .decorate(Access.WRITE)
+                        .decorate(CrossOrigin.forSpans(http.server().cors())));
+        listen(http, builder, !http.route().startsWith("prefix:"));
+    }
+
+    private void start(Receiver.Grpc grpc) throws IOException {
+        ServerBuilder builder = ReceiverServers.grpc(grpc, gate);
+        Inlet inlet = new Inlet(distributor, grpc, "grpc", grpc.wire());
+        builder.service(
+                grpc.method(),
+                new GrpcReceiver(inlet, budget, grpc.server().maxRecvMsgSizeBytes(), workers)
                         .decorate(Access.WRITE));
-        return start(builder);
+        listen(grpc, builder, true);
     }
 
-    private ServerBuilder builder(InetSocketAddress address, ListenerTls tls) {
-        return Servers.builder(address, tls, gate, STOP_TIME)
-                .maxRequestLength(0)
-                .http1MaxChunkSize(PIECE_BYTES)
-                .childChannelOption(
-                        ChannelOption.RECVBUF_ALLOCATOR,
-                        new AdaptiveRecvByteBufAllocator(
-                                AdaptiveRecvByteBufAllocator.DEFAULT_MINIMUM,
-                                AdaptiveRecvByteBufAllocator.DEFAULT_INITIAL,
-                                PIECE_BYTES))
-                .requestTimeout(REQUEST_TIMEOUT)
-                .idleTimeout(IDLE_TIMEOUT)
-                // A client that is still sending a refused body gets to read why.
-                .requestAutoAbortDelay(Duration.ofSeconds(1));
-    }
-
-    private int start(ServerBuilder builder) throws IOException {
-        builder.serviceUnder(
-                "/",
-                Access.OPEN.apply((ctx, req) -> NotFound.answer(req.headers()).toHttpResponse()));
+    private void listen(Receiver receiver, ServerBuilder builder, boolean hasOtherPaths)
+            throws IOException {
+        if (hasOtherPaths) {
+            HttpService notFound = (ctx, request) -> notFound(request);
+            builder.serviceUnder("/", Access.OPEN.apply(notFound));
+        }
         Server server = builder.build();
         servers.add(server);
-        return Servers.start(server);
+        ports.put(receiver.name(), Servers.start(server));
     }
 
-    /** Stops listening, and waits for the requests that had come whole. */
+    private static HttpResponse notFound(HttpRequest request) {
+        return OtherSignals.answer(request.headers())
+                .orElseGet(() -> NotFound.answer(request.headers()).toHttpResponse());
+    }
+
+    private void start(Receiver.Udp udp, boolean multitenancy) throws IOException {
+        Optional<TenantId> tenant = tenant(udp, udp.socket().tenant(), multitenancy);
+        if (tenant.isPresent()) {
+            Inlet inlet = new Inlet(distributor, udp, udp.transport(), udp.wire());
+            UdpReceiver receiver = new UdpReceiver(udp.socket(), tenant.get(), inlet, budget);
+            others.add(receiver);
+            ports.put(udp.name(), receiver.port());
+        }
+    }
+
+    private void start(Receiver.Kafka kafka, boolean multitenancy) throws IOException {
+        Optional<TenantId> tenant = tenant(kafka, kafka.consumer().tenant(), multitenancy);
+        if (tenant.isPresent()) {
+            Inlet inlet = new Inlet(distributor, kafka, "kafka", kafka.wire());
+            others.add(new KafkaReceiver(kafka.consumer(), tenant.get(), inlet));
+        }
+    }
+
+    /**
+     * The tenant of a receiver whose messages can name none and carry no token. Empty if it needs
+     * one and has none: the configuration has warned of that, and the receiver stays off.
+     */
+    private Optional<TenantId> tenant(Receiver receiver, String configured, boolean multitenancy) throws IOException {
+        if (configured.isEmpty() && gate.requiresTokens()) {
+            throw new IOException(
+                    receiver.key()
+                            + ".tenant is required: this receiver cannot check tokens, so it must"
+                            + " be given the tenant that all its senders write to");
+        }
+        if (!multitenancy) {
+            return Optional.of(TenantId.SINGLE_TENANT);
+        }
+        return configured.isEmpty() ? Optional.empty() : Optional.of(TenantId.parse(configured));
+    }
+
+    /**
+     * The port that a receiver listens at; 0 if it does not.
+     *
+     * @param name its key below {@code distributor.receivers}, such as {@code otlp.protocols.http}
+     */
+    public int port(String name) {
+        return ports.getOrDefault(name, 0);
+    }
+
+    /** Stops receiving, and waits for the messages that have arrived whole. */
     @Override
     public void close() {
         Servers.stop(servers);
+        for (AutoCloseable receiver : others) {
+            try {
+                receiver.close();
+            } catch (Exception e) {
+                log.warn("stopping a receiver failed", e);
+            }
+        }
         workers.close();
     }
 }

@@ -1,17 +1,12 @@
 package io.tempo.distributor;
 
-/** How spans reached a receiver, as its metrics name it. */
-enum Transport {
-    GRPC("grpc"),
-    HTTP("http");
+import io.micrometer.core.instrument.Counter;
 
-    private final String label;
-
-    Transport(String label) {
-        this.label = label;
-    }
-
-    String label() {
-        return label;
-    }
-}
+/**
+ * The counters of one way by which spans arrive, such as Jaeger over gRPC.
+ *
+ * @param accepted spans
+ * @param refused spans
+ * @param refusedMessages messages that were refused or dropped before their spans were counted
+ */
+record Transport(Counter accepted, Counter refused, Counter refusedMessages) {}

@@ -3,6 +3,7 @@ package io.tempo.distributor;
 import com.linecorp.armeria.common.MediaType;
 
 import io.tempo.core.server.RequestException;
+import io.tempo.distributor.format.OtlpAssembler;
 
 /**
  * How a client writes spans and reads answers. Receivers and the distributor see OTLP protobuf, a
@@ -11,17 +12,16 @@ import io.tempo.core.server.RequestException;
  */
 interface WireFormat {
 
-    /** What requests say in {@code Content-Type}, without parameters. */
-    MediaType mediaType();
-
     /**
      * Gives a request as an encoded {@code ExportTraceServiceRequest}. Formats that are OTLP
      * protobuf already return the same array: bodies are not copied.
      *
      * @param body unpacked; its first {@code length} bytes
+     * @param memory is charged for a conversion that can be larger than the body
      * @throws RequestException INVALID_ARGUMENT if the body is not of this format
      */
-    OtlpRequest toOtlp(byte[] body, int length) throws RequestException;
+    OtlpRequest toOtlp(byte[] body, int length, OtlpAssembler.Memory memory)
+            throws RequestException;
 
     /** Answers a request of which all spans were stored, or some. */
     Answer accepted(Receipt receipt);

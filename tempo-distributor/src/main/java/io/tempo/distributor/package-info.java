@@ -1,6 +1,7 @@
 /**
- * Takes spans in: receivers listen for OTLP, the distributor checks what came against the tenant's
- * limits and hands it to a {@link io.tempo.core.ingest.SpanSink}. It never builds an object per
- * span, and never sees what becomes of a batch after the sink has taken it.
+ * Takes spans in. Receivers listen for OTLP, Zipkin and Jaeger, or consume a Kafka topic; {@code
+ * format} converts to OTLP. The distributor applies the tenant's limits and passes the spans to a
+ * {@link io.tempo.core.ingest.SpanSink}. It builds no object per OTLP span, and does not know what
+ * becomes of a batch after the sink has taken it.
  */
 package io.tempo.distributor;

@@ -19,11 +19,11 @@ import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
-import io.tempo.core.config.CorsConfig;
+import io.tempo.core.config.DistributorConfig;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Gate;
-import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.testing.Eventually;
 
@@ -36,7 +36,6 @@ import org.junit.jupiter.api.TestInstance;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -46,7 +45,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.GZIPOutputStream;
@@ -60,13 +58,24 @@ class ReceiversTest {
     private static final String OTLP_GRPC_PATH =
             "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
 
-    private static final Optional<CorsConfig> CORS =
-            Optional.of(
-                    new CorsConfig(
-                            List.of("https://*.example.com", "http://localhost:8080"),
-                            List.of("X-Scope-OrgID"),
-                            List.of(),
-                            600));
+    private static final DistributorConfig CONFIG =
+            ConfigLoader.fromYaml(
+                            """
+                            distributor:
+                              receivers:
+                                otlp:
+                                  protocols:
+                                    grpc: {endpoint: "localhost:0", max_recv_msg_size_mib: 1}
+                                    http:
+                                      endpoint: localhost:0
+                                      max_request_body_size: 1048576
+                                      cors:
+                                        allowed_origins: ["https://*.example.com", "http://localhost:8080"]
+                                        allowed_headers: [X-Scope-OrgID]
+                                        max_age: 600
+                            """)
+                    .distributor();
+    private static final String HTTP = "otlp.protocols.http";
 
     /** Far more than anything here takes. */
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -82,29 +91,27 @@ class ReceiversTest {
     @BeforeAll
     void start() throws IOException {
         receivers = receivers(false);
-        httpPort =
-                receivers.startHttp(
-                        new InetSocketAddress("localhost", 0), ListenerTls.NONE, MAX_BODY, CORS);
-        grpcPort =
-                receivers.startGrpc(
-                        new InetSocketAddress("localhost", 0), ListenerTls.NONE, MAX_BODY);
+        httpPort = receivers.port(HTTP);
+        grpcPort = receivers.port("otlp.protocols.grpc");
     }
 
-    private Receivers receivers(boolean multitenancy) {
+    private Receivers receivers(boolean multitenancy) throws IOException {
         return receivers(multitenancy, budget);
     }
 
-    private Receivers receivers(boolean multitenancy, MemoryBudget memory) {
-        return new Receivers(
-                new Distributor(
-                        sink, t -> limits, Duration.ofSeconds(5), new SimpleMeterRegistry()),
-                Gate.open(multitenancy),
-                memory);
+    private Receivers receivers(boolean multitenancy, MemoryBudget memory) throws IOException {
+        Receivers started =
+                new Receivers(
+                        new Distributor(sink, t -> limits, CONFIG, new SimpleMeterRegistry()),
+                        Gate.open(multitenancy),
+                        memory);
+        started.start(CONFIG.receivers(), multitenancy);
+        return started;
     }
 
     @BeforeEach
     void reset() {
-        limits = new IngestionLimits(30_000_000, 30_000_000, true);
+        limits = new IngestionLimits(30_000_000, 30_000_000, true, 0);
         sink.reset();
     }
 
@@ -310,7 +317,7 @@ class ReceiversTest {
     @Test
     void overTheRateAsksForAnotherTryLater() throws Exception {
         byte[] body = Requests.of(10).toByteArray();
-        limits = new IngestionLimits(1, body.length + 10, true);
+        limits = new IngestionLimits(1, body.length + 10, true, 0);
         assertThat(post(PROTOBUF, body).statusCode()).isEqualTo(200);
         var response = post(PROTOBUF, body);
         assertThat(response.statusCode()).isEqualTo(429);
@@ -326,7 +333,7 @@ class ReceiversTest {
     @Test
     void whatCanNeverPassAsksForNoOtherTry() throws Exception {
         byte[] body = Requests.of(10).toByteArray();
-        limits = new IngestionLimits(1_000_000, 1, true);
+        limits = new IngestionLimits(1_000_000, 1, true, 0);
         var response = post(PROTOBUF, body);
         assertThat(response.statusCode()).isEqualTo(413);
         assertThat(response.headers().firstValue("retry-after")).isEmpty();
@@ -348,12 +355,7 @@ class ReceiversTest {
         byte[] body = Requests.of(100).toByteArray();
         int ampleMemoryPort = httpPort;
         try (Receivers small = receivers(false, new MemoryBudget(body.length - 1))) {
-            httpPort =
-                    small.startHttp(
-                            new InetSocketAddress("localhost", 0),
-                            ListenerTls.NONE,
-                            MAX_BODY,
-                            CORS);
+            httpPort = small.port(HTTP);
             var response = post(PROTOBUF, body);
             assertThat(response.statusCode()).isEqualTo(413);
             assertThat(response.headers().firstValue("retry-after")).isEmpty();
@@ -391,12 +393,7 @@ class ReceiversTest {
     void withMultitenancyTheHeaderNamesTheTenant() throws Exception {
         int singleTenantPort = httpPort;
         try (Receivers multi = receivers(true)) {
-            httpPort =
-                    multi.startHttp(
-                            new InetSocketAddress("localhost", 0),
-                            ListenerTls.NONE,
-                            MAX_BODY,
-                            CORS);
+            httpPort = multi.port(HTTP);
             byte[] body = Requests.of(1).toByteArray();
             assertThat(post(PROTOBUF, body, "X-Scope-OrgID", "team-a").statusCode()).isEqualTo(200);
             assertThat(sink.pushes.getFirst().tenant()).isEqualTo(new TenantId("team-a"));
@@ -460,7 +457,7 @@ class ReceiversTest {
 
     @Test
     void theSdkGrpcExporterSeesARefusal() {
-        limits = new IngestionLimits(1, 1, false);
+        limits = new IngestionLimits(1, 1, false, 0);
         OtlpGrpcSpanExporter exporter = grpcExporter().setRetryPolicy(null).build();
         try (SdkTracerProvider provider =
                 SdkTracerProvider.builder()

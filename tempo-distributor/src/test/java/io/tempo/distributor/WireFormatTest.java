@@ -1,5 +1,7 @@
 package io.tempo.distributor;
 
+import static io.tempo.distributor.format.OtlpAssembler.Memory.UNLIMITED;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -33,7 +35,7 @@ final class WireFormatTest {
     @Test
     void protobufBodiesAreNotCopied() throws RequestException {
         byte[] body = new byte[100];
-        WireFormat.OtlpRequest request = protobuf.toOtlp(body, 40);
+        WireFormat.OtlpRequest request = protobuf.toOtlp(body, 40, UNLIMITED);
         assertThat(request.bytes()).isSameAs(body);
         assertThat(request.length()).isEqualTo(40);
     }
@@ -42,12 +44,15 @@ final class WireFormatTest {
     void jsonBecomesProtobufUpToTheLengthOfTheBody() throws Exception {
         String text = "{\"resourceSpans\":[{\"schemaUrl\":\"u\"}]}";
         WireFormat.OtlpRequest request =
-                json.toOtlp((text + "garbage").getBytes(StandardCharsets.UTF_8), text.length());
+                json.toOtlp(
+                        (text + "garbage").getBytes(StandardCharsets.UTF_8),
+                        text.length(),
+                        UNLIMITED);
         var message =
                 ExportTraceServiceRequest.parseFrom(
                         Arrays.copyOf(request.bytes(), request.length()));
         assertThat(message.getResourceSpans(0).getSchemaUrl()).isEqualTo("u");
-        assertThatThrownBy(() -> json.toOtlp("[".getBytes(StandardCharsets.UTF_8), 1))
+        assertThatThrownBy(() -> json.toOtlp("[".getBytes(StandardCharsets.UTF_8), 1, UNLIMITED))
                 .isInstanceOfSatisfying(
                         RequestException.class,
                         e -> assertThat(e.code()).isEqualTo(Status.Code.INVALID_ARGUMENT));

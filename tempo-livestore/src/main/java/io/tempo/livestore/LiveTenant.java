@@ -179,14 +179,16 @@ final class LiveTenant {
             metrics.liveTracesExceeded.increment(admission.liveTracesExceeded);
             PushResult result =
                     admission.result(id, limits.maxBytesPerTrace(), limits.maxLiveTraces(), batch);
-            if (admission.refused == batch.spanCount()) {
+            SpanBatch stored = admission.marked(batch);
+            if (admission.refused == stored.spanCount()) {
                 return new Pushed(result, null, 0, false);
             }
             Segment segment;
             long position;
             try {
                 segment = head();
-                position = segment.log.append(batch, checksum, admission, limits, now);
+                checksum = stored == batch ? checksum : source.checksum(stored);
+                position = segment.log.append(stored, checksum, admission, limits, now);
             } catch (OutOfMemoryError e) {
                 traces.undo(batch); // the request comes again
                 throw e;
@@ -196,8 +198,8 @@ final class LiveTenant {
                 throw new IngestBackpressureException(
                         "the disk of the write-ahead log is full or failing", RETRY_LATER);
             }
-            arrivals.add(batch, moment());
-            boolean wasCut = append(segment, batch, admission, limits, now);
+            arrivals.add(stored, moment());
+            boolean wasCut = append(segment, stored, admission, limits, now);
             return new Pushed(result, segment.log, position, wasCut);
         } finally {
             lock.unlock();

@@ -15,6 +15,7 @@ import io.tempo.core.ingest.PushResult;
 import io.tempo.core.load.LoadShape;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.otlp.TruncationMarks;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentView;
@@ -343,7 +344,7 @@ class LiveStoreTest {
         PushResult tooMany = kit.push(trace(3, 400, 4));
         assertThat(tooMany.refusals().getFirst().reason()).isEqualTo("live_traces_exceeded");
         assertThat(tooMany.refusedSpans()).isEqualTo(4);
-        assertThat(kit.recent()).hasSize(12);
+        assertThat(kit.recent()).as("with the marker of the large trace").hasSize(12 + 1);
         assertThat(
                         kit.counter(
                                 "tempo_discarded_spans_total",
@@ -360,13 +361,17 @@ class LiveStoreTest {
     }
 
     @Test
-    void aRequestWithAllSpansRefusedIsNotLogged() throws Exception {
+    void ofATraceThatIsTooLargeOnlyOneMarkerIsLogged() throws Exception {
         kit.policy = TenantPolicy.of(new TenantPolicy.Limits(1, 0, 0), DedicatedColumns.DEFAULTS);
         kit.start();
         assertThat(kit.push(trace(1, 1, 3)).refusedSpans()).isEqualTo(3);
-        assertThat(walFiles()).isEmpty();
+        long logged = Files.size(walFiles().getFirst());
+        assertThat(kit.push(trace(1, 4, 3)).refusedSpans()).isEqualTo(3);
+        assertThat(walFiles().getFirst()).hasSize(logged);
         kit.restart();
-        assertThat(kit.recent()).isEmpty();
+        assertThat(kit.recent().keySet())
+                .singleElement()
+                .matches(key -> TruncationMarks.isMarkerSpan(key.span()));
     }
 
     @Test

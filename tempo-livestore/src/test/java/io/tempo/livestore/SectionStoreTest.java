@@ -249,6 +249,7 @@ class SectionStoreTest {
     /** As in the block of the section: each section counts by itself, and all of it. */
     @Test
     void aTraceIsTooLargeByWhatItHasInOneSection() throws Exception {
+        int markers = 1;
         int bytes = LiveStoreKit.batch(Requests.trace(1, 1, 1, Instant.now())).spanLength(0);
         SectionStores stores = stores(64 << 20, new TenantPolicy.Limits(10L * bytes, 0, 0));
         stores.open();
@@ -265,10 +266,10 @@ class SectionStoreTest {
                 push(store, 2, 1000 + pause, 1, millis);
             }
             push(store, 1, 1100, 8, millis);
-            assertThat(spans(store, block -> false)).as("more of it after a while").hasSize(27);
+            assertThat(spans(store, block -> false)).as("more of it after a while").hasSize(27 + markers);
             store.begin(new Section(0, 3, 0));
             push(store, 1, 1200, 8, millis);
-            assertThat(spans(store, block -> false)).as("in the next section").hasSize(35);
+            assertThat(spans(store, block -> false)).as("in the next section").hasSize(35 + markers);
         }
     }
 

@@ -15,6 +15,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.UUID;
+import java.util.function.BiConsumer;
 
 /**
  * An object storage that a command works on.
@@ -28,14 +30,22 @@ public record Storage(BlockStore blocks, StorageConfig.Trace config) implements 
      * The metas of a tenant's live blocks. Replaced blocks are excluded, marked or not, because
      * they may still contain redacted traces.
      *
-     * @throws IOException naming the block whose meta cannot be read
+     * @param unreadable is told, by any thread, of each block that is left out because its meta
+     *     cannot be read
      */
-    public List<BlockMeta> live(TenantId tenant) throws IOException {
+    public List<BlockMeta> live(TenantId tenant, BiConsumer<UUID, IOException> unreadable)
+            throws IOException {
         List<BlockMeta> live = Collections.synchronizedList(new ArrayList<>());
         Concurrently.forEach(
                 blocks.list(tenant).live(),
                 requests(),
-                id -> live.add(new StoredBlock(tenant, id, false).meta(blocks)));
+                id -> {
+                    try {
+                        live.add(new StoredBlock(tenant, id, false).meta(blocks));
+                    } catch (IOException e) {
+                        unreadable.accept(id, e);
+                    }
+                });
         return new TenantBlocks(live, List.of()).live();
     }
 

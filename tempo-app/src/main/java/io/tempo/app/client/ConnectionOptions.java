@@ -58,6 +58,25 @@ public final class ConnectionOptions {
 
     /** A client for the server; to be closed by the caller. */
     public TempoApi open() {
+        return open(base("--url", url));
+    }
+
+    /**
+     * A client for {@link TempoApi#export}; to be closed by the caller.
+     *
+     * @param endpoint the URL of an OTLP/HTTP receiver, whose path is {@code /v1/traces} unless it
+     *     has one; null for the default port at the server's host
+     */
+    public TempoApi openReceiver(String endpoint) {
+        URI server = URI.create(base("--url", url));
+        String receiver =
+                endpoint == null
+                        ? server.getScheme() + "://" + server.getHost() + ":4318"
+                        : base("--endpoint", endpoint);
+        return open(URI.create(receiver).getPath().isEmpty() ? receiver + "/v1/traces" : receiver);
+    }
+
+    private TempoApi open(String base) {
         Duration wait =
                 TimeExpression.duration(timeout)
                         .filter(Duration::isPositive)
@@ -72,7 +91,7 @@ public final class ConnectionOptions {
         if (tenant != null) {
             sent.put(TENANT_HEADER, tenant);
         }
-        TempoApi api = new TempoApi(base(), wait);
+        TempoApi api = new TempoApi(base, wait);
         for (Map.Entry<String, String> header : sent.entrySet()) {
             try {
                 api.header(header.getKey(), header.getValue());
@@ -85,7 +104,7 @@ public final class ConnectionOptions {
     }
 
     /** Scheme, host, port and path without a slash at its end. */
-    private String base() {
+    private String base(String option, String url) {
         String given = url.strip().replaceFirst("/+$", "");
         String full = given.contains("://") ? given : "http://" + given;
         try {
@@ -100,7 +119,8 @@ public final class ConnectionOptions {
         } catch (URISyntaxException notAnAddress) {
             // Reported below.
         }
-        throw wrong("--url takes an address such as http://host:3200: got " + Cells.clean(url));
+        throw wrong(
+                option + " takes an address such as http://host:3200: got " + Cells.clean(url));
     }
 
     private ParameterException wrong(String message) {

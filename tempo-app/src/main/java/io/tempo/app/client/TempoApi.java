@@ -3,6 +3,9 @@ package io.tempo.app.client;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.rpc.Status;
 
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
@@ -29,6 +32,7 @@ public final class TempoApi implements AutoCloseable {
     private static final String PARTIAL_HEADER = "x-tempo-partial";
 
     private static final int LONGEST_MESSAGE = 2000;
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
     private final String base;
     private final Duration timeout;
@@ -120,11 +124,52 @@ public final class TempoApi implements AutoCloseable {
                         request));
     }
 
+    /**
+     * Posts an OTLP request to the client's own address. While the server refuses temporarily, it
+     * is sent again, for up to the timeout.
+     *
+     * @param request an {@code ExportTraceServiceRequest} in protobuf
+     * @return an {@code ExportTraceServiceResponse} in protobuf
+     * @throws CommandFailedException as {@link #get}
+     */
+    public byte[] export(byte[] request) throws CommandFailedException {
+        HttpRequest.Builder post =
+                prototype
+                        .copy()
+                        .header("Content-Type", "application/x-protobuf")
+                        .POST(HttpRequest.BodyPublishers.ofByteArray(request));
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (true) {
+            HttpResponse<byte[]> response = exchange(post, new ApiRequest());
+            int status = response.statusCode();
+            if (status / 100 == 2) {
+                return response.body();
+            }
+            boolean temporary =
+                    status == 429
+                            || (status == 503
+                                    && response.headers().firstValue("Retry-After").isPresent());
+            if (!temporary || System.nanoTime() - deadline > 0) {
+                throw new CommandFailedException(refusal(response));
+            }
+            Uninterruptibles.sleepUninterruptibly(RETRY_PAUSE);
+        }
+    }
+
     private Answer answer(HttpResponse<byte[]> response) {
         return new Answer(base, text(response), response.headers().firstValue(PARTIAL_HEADER));
     }
 
     private HttpResponse<byte[]> send(HttpRequest.Builder builder, ApiRequest request)
+            throws CommandFailedException {
+        HttpResponse<byte[]> response = exchange(builder, request);
+        if (response.statusCode() / 100 != 2) {
+            throw new CommandFailedException(refusal(response));
+        }
+        return response;
+    }
+
+    private HttpResponse<byte[]> exchange(HttpRequest.Builder builder, ApiRequest request)
             throws CommandFailedException {
         HttpRequest sent = builder.uri(URI.create(base + request.target())).build();
         CompletableFuture<HttpResponse<byte[]>> pending =
@@ -143,9 +188,6 @@ public final class TempoApi implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new CommandFailedException("interrupted");
         }
-        if (response.statusCode() / 100 != 2) {
-            throw new CommandFailedException(refusal(response));
-        }
         return response;
     }
 
@@ -154,7 +196,7 @@ public final class TempoApi implements AutoCloseable {
     }
 
     private String refusal(HttpResponse<byte[]> response) {
-        String body = Cells.clean(text(response).strip());
+        String body = Cells.clean(reason(response).strip());
         String message =
                 body.length() <= LONGEST_MESSAGE ? body : body.substring(0, LONGEST_MESSAGE) + "…";
         return base
@@ -164,6 +206,18 @@ public final class TempoApi implements AutoCloseable {
                 + (response.headers().firstValue("www-authenticate").isPresent()
                         ? " (see --token and TEMPO_TOKEN)"
                         : "");
+    }
+
+    /** The text of a refusal; OTLP receivers wrap it in a {@code google.rpc.Status}. */
+    private static String reason(HttpResponse<byte[]> response) {
+        if (response.headers().firstValue("Content-Type").orElse("").endsWith("/x-protobuf")) {
+            try {
+                return Status.parseFrom(response.body()).getMessage();
+            } catch (InvalidProtocolBufferException e) {
+                return "";
+            }
+        }
+        return text(response);
     }
 
     private static String why(Throwable failure) {

@@ -76,6 +76,9 @@ public final class ExportCommand implements Callable<Integer> {
     @Mixin private ConnectionOptions connection;
     @Mixin private StorageOptions storage;
 
+    /** Whether blocks were left out; scripts learn of it by the exit code. */
+    private volatile boolean isIncomplete;
+
     @Override
     public Integer call() throws CommandFailedException {
         boolean parquet =
@@ -94,7 +97,9 @@ public final class ExportCommand implements Callable<Integer> {
         try {
             if (storage.isGiven()) {
                 try (Storage opened = storage.open()) {
-                    write(new StoredTraces(opened, tenant(opened), query, range), parquet);
+                    write(
+                            new StoredTraces(opened, tenant(opened), query, range, this::skip),
+                            parquet);
                 }
             } else {
                 try (TempoApi api = connection.open()) {
@@ -104,36 +109,35 @@ public final class ExportCommand implements Callable<Integer> {
         } catch (IOException e) {
             throw new CommandFailedException(Cells.clean(FileFailure.describe(e)), e);
         }
-        return 0;
+        return isIncomplete ? 1 : 0;
     }
 
     /** The tenant that was named, or the only one. */
     private TenantId tenant(Storage opened) throws IOException, CommandFailedException {
-        if (connection.tenant() != null) {
-            try {
-                return new TenantId(connection.tenant());
-            } catch (IllegalArgumentException e) {
-                throw wrong("--tenant: " + Cells.clean(e.getMessage()));
-            }
+        TenantId named;
+        try {
+            named = connection.tenant() == null ? null : new TenantId(connection.tenant());
+        } catch (IllegalArgumentException e) {
+            throw wrong("--tenant: " + Cells.clean(e.getMessage()));
         }
         List<TenantId> tenants = opened.blocks().tenants();
-        if (tenants.size() == 1) {
-            return tenants.getFirst();
+        if (named == null ? tenants.size() == 1 : tenants.contains(named)) {
+            return named == null ? tenants.getFirst() : named;
         }
+        if (tenants.isEmpty()) {
+            throw new CommandFailedException(opened.empty());
+        }
+        String known = tenants.stream().map(TenantId::value).collect(Collectors.joining(", "));
         throw new CommandFailedException(
-                tenants.isEmpty()
-                        ? opened.empty()
-                        : "say with --tenant whose traces are wanted: "
-                                + tenants.stream()
-                                        .map(TenantId::value)
-                                        .collect(Collectors.joining(", ")));
+                named == null
+                        ? "choose a tenant with --tenant: " + known
+                        : "tenant " + named + " has no blocks; the tenants are: " + known);
     }
 
     private void write(TraceSource source, boolean parquet)
             throws IOException, CommandFailedException {
         if (file == null) {
-            // Not through System.out, which knows the terminal's character set only, and hides
-            // that nobody reads any more.
+            // System.out would use the terminal's character set, and hide a closed pipe.
             OutputStream out =
                     new BufferedOutputStream(
                             new FileOutputStream(FileDescriptor.out), BUFFER_BYTES);
@@ -142,7 +146,7 @@ public final class ExportCommand implements Callable<Integer> {
             return;
         }
         Path target = file.toAbsolutePath();
-        // Nobody takes a part of it for the whole.
+        // Renamed when it is complete, so a partial file is never mistaken for the result.
         Path unfinished = target.resolveSibling(target.getFileName() + ".part");
         try {
             CountedOutput output;
@@ -178,6 +182,11 @@ public final class ExportCommand implements Callable<Integer> {
         return Quantity.count(output.traces(), "trace")
                 + ", "
                 + Quantity.count(output.spans(), "span");
+    }
+
+    private void skip(String message) {
+        isIncomplete = true;
+        warn(message);
     }
 
     private void warn(String message) {

@@ -12,6 +12,7 @@ import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.search.MatchingTraces;
@@ -30,6 +31,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * Traces of object storage. The blocks of the time range are merged into a temporary one that has
@@ -48,14 +50,22 @@ final class StoredTraces implements TraceSource {
     private final MatchingTraces matching;
     private final long startNanos;
     private final long endNanos;
+    private final Consumer<String> skipped;
 
     /**
+     * @param skipped is told, by any thread, of each block that cannot be read
      * @throws CommandFailedException if the query is wrong
      */
-    StoredTraces(Storage storage, TenantId tenant, String query, TimeRange range)
+    StoredTraces(
+            Storage storage,
+            TenantId tenant,
+            String query,
+            TimeRange range,
+            Consumer<String> skipped)
             throws CommandFailedException {
         this.storage = storage;
         this.tenant = tenant;
+        this.skipped = skipped;
         this.startNanos = TimeUnit.SECONDS.toNanos(range.startSeconds());
         this.endNanos = TimeUnit.SECONDS.toNanos(range.endSeconds());
         try {
@@ -88,7 +98,7 @@ final class StoredTraces implements TraceSource {
     }
 
     private List<BlockMeta> blocks() throws IOException {
-        List<BlockMeta> blocks = new ArrayList<>(storage.live(tenant));
+        List<BlockMeta> blocks = new ArrayList<>(storage.live(tenant, this::skip));
         blocks.removeIf(block -> !block.overlaps(startNanos - REACH_NANOS, endNanos + REACH_NANOS));
         blocks.sort(Comparator.comparing(BlockMeta::startTime));
         return blocks;
@@ -98,7 +108,14 @@ final class StoredTraces implements TraceSource {
             throws IOException, CommandFailedException {
         List<BlockReader> readers = new ArrayList<>();
         for (BlockMeta block : blocks) {
-            readers.add(storage.blocks().open(block));
+            try {
+                readers.add(storage.blocks().open(block));
+            } catch (IOException e) {
+                skip(block.blockId(), e);
+            }
+        }
+        if (readers.isEmpty()) {
+            return null;
         }
         BlockSpec spec =
                 BlockSpec.of(UUID.randomUUID(), tenant.value(), BlockVersion.VPARQUET5)
@@ -113,6 +130,14 @@ final class StoredTraces implements TraceSource {
         } catch (TraceQlEvaluationException e) {
             throw new CommandFailedException("the query is wrong: " + e.getMessage(), e);
         }
+    }
+
+    private void skip(UUID block, IOException failure) {
+        skipped.accept(
+                "block "
+                        + block
+                        + " is left out, it cannot be read: "
+                        + FileFailure.describe(failure));
     }
 
     private BitSet others(TraceTable table) throws IOException {

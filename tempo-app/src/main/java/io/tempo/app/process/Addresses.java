@@ -29,12 +29,13 @@ final class Addresses {
         }
         List<String> otlp = new ArrayList<>();
         if (process.otlpHttpPort() > 0) {
-            ReceiversConfig.Http receiver =
+            ReceiversConfig.OtlpHttp receiver =
                     config.distributor().receivers().otlpHttp().orElseThrow();
             otlp.add(
-                    scheme(receiver.tls().isPresent())
-                            + address(host(receiver.endpoint()), process.otlpHttpPort())
-                            + "/v1/traces (OTLP/HTTP)");
+                    scheme(receiver.server().tls().isPresent())
+                            + address(host(receiver.server().endpoint()), process.otlpHttpPort())
+                            + receiver.path()
+                            + " (OTLP/HTTP)");
         }
         if (process.otlpGrpcPort() > 0) {
             ReceiversConfig.Grpc receiver =

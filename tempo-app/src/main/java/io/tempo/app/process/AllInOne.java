@@ -62,8 +62,9 @@ final class AllInOne implements Composition {
                         "backend-worker",
                         BlockCare.worker(shell, store, scheduler, Duration.ZERO))
                 .start();
+        intake = new Intake(shell);
         shell.listen();
-        intake = Intake.start(shell, recent.start(), recent::distributors);
+        intake.start(recent.start(), recent::distributors);
     }
 
     private boolean looksAfterBlocks() {

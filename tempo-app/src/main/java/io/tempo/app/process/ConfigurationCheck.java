@@ -6,7 +6,6 @@ import io.tempo.blockbuilder.BlockBuilder;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.config.OverridesConfig;
-import io.tempo.core.config.ReceiversConfig;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.loader.TenantLimits;
@@ -15,6 +14,8 @@ import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
 import io.tempo.core.ingest.kafka.KafkaClientSettings;
 import io.tempo.core.server.GrpcChannels;
+import io.tempo.distributor.Receivers;
+import io.tempo.distributor.forward.Forwarders;
 import io.tempo.metricsgen.MetricsGenerator;
 import io.tempo.metricsgen.kafka.LogReader;
 import io.tempo.metricsgen.processor.ProcessorSettings;
@@ -154,9 +155,9 @@ final class ConfigurationCheck {
     }
 
     private void receivers() {
-        ReceiversConfig receivers = config.distributor().receivers();
-        receivers.otlpHttp().ifPresent(http -> attempt(() -> Intake.tls("http", http.tls())));
-        receivers.otlpGrpc().ifPresent(grpc -> attempt(() -> Intake.tls("grpc", grpc.tls())));
+        Receivers.check(
+                config.distributor().receivers(), problem -> problems.add(loaded.problem(problem)));
+        attempt(() -> Forwarders.check(config.distributor().forwarders()));
     }
 
     private void storage() {

@@ -20,8 +20,9 @@ final class DistributorProcess implements Composition {
         KafkaSpanSink sink = new KafkaSpanSink(shell.config().ingest().kafka(), shell.metrics());
         shell.intake("span-log", sink, () -> Optional.ofNullable(sink.unreadyReason()));
         shell.page(new PartitionPages(shell).written(sink));
+        intake = new Intake(shell);
         shell.listen();
-        intake = Intake.start(shell, sink, distributors(shell));
+        intake.start(sink, distributors(shell));
     }
 
     /** Distributors count each other only if they share rate limits. */

@@ -6,6 +6,7 @@ import io.tempo.core.config.Config;
 import io.tempo.core.server.CrossOrigin;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.distributor.FileConversion;
 import io.tempo.querier.api.QueryApi;
 import io.tempo.querier.frontend.FrontendMetrics;
 import io.tempo.querier.frontend.JobQueue;
@@ -51,6 +52,7 @@ final class FrontendApi {
                         new QueriesInProgress(config.server().gracefulShutdownTimeout()));
         String prefix = config.httpApiPrefix() + "/api/";
         api.register(shell.http(), config.httpApiPrefix());
+        FileConversion.register(shell.http(), config.httpApiPrefix(), shell.memory().answerBytes());
         queries.watch(shell.http(), prefix);
         shell.http().decoratorUnder(prefix, CrossOrigin.forQueries(config.queryFrontend().cors()));
         WebUi.register(

@@ -1,91 +1,79 @@
 package io.tempo.app.process;
 
-import io.tempo.core.config.Config;
-import io.tempo.core.config.ReceiversConfig;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+
+import io.tempo.core.config.DistributorConfig;
 import io.tempo.core.ingest.SpanSink;
-import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.server.StatusPage;
 import io.tempo.distributor.Distributor;
 import io.tempo.distributor.Receivers;
+import io.tempo.distributor.forward.Forwarders;
+
 import java.io.IOException;
-import java.util.Optional;
 import java.util.function.IntSupplier;
 
-/** The distributor: the configured receivers, and what they hand spans on to. */
+/** The distributor of a process: receivers, limits and forwarders in front of a sink. */
 final class Intake {
 
-    private final int httpPort;
-    private final int grpcPort;
+    /** The queues of forwarders get this share of the memory for requests, if there are any. */
+    private static final int FORWARDED_ONE_IN = 4;
 
-    private Intake(int httpPort, int grpcPort) {
-        this.httpPort = httpPort;
-        this.grpcPort = grpcPort;
+    private final Shell shell;
+    private Receivers receivers;
+
+    /** Null until {@link #start}. */
+    private volatile Distributor distributor;
+
+    /** Adds the status page; call before {@link Shell#listen}. */
+    Intake(Shell shell) {
+        this.shell = shell;
+        shell.page(new StatusPage("/status/ingest", "Spans received", this::status));
+    }
+
+    private JsonNode status() {
+        return distributor == null ? JsonNodeFactory.instance.objectNode() : distributor.status();
     }
 
     /**
-     * Makes a distributor for a sink, and starts to receive.
+     * Starts to receive; call after {@link Shell#listen}.
      *
      * @param distributors how many share a global rate limit now
+     * @throws IOException naming a port that is taken, or a key that is wrong
      */
-    static Intake start(Shell shell, SpanSink sink, IntSupplier distributors) throws IOException {
-        Config config = shell.config();
-        Distributor distributor =
-                new Distributor(
+    void start(SpanSink sink, IntSupplier distributors) throws IOException {
+        DistributorConfig config = shell.config().distributor();
+        long memory = shell.memory().requestBodyBytes();
+        long forwarded = config.forwarders().isEmpty() ? 0 : memory / FORWARDED_ONE_IN;
+        Forwarders forwarders =
+                new Forwarders(
+                        config.forwarders(),
+                        tenant -> shell.tenants().overrides().forTenant(tenant).forwarders(),
                         sink,
-                        tenant -> shell.tenants().ingestionLimits(tenant, distributors),
-                        config.distributor().retryAfterOnResourceExhausted(),
+                        forwarded,
                         shell.metrics());
-        Receivers receivers =
-                shell.intake(
-                        "distributor",
-                        new Receivers(
-                                distributor,
-                                shell.gate(),
-                                new MemoryBudget(shell.memory().requestBodyBytes())));
-        return new Intake(http(config, receivers), grpc(config, receivers));
-    }
-
-    private static int http(Config config, Receivers receivers) throws IOException {
-        Optional<ReceiversConfig.Http> http = config.distributor().receivers().otlpHttp();
-        return http.isEmpty()
-                ? 0
-                : receivers.startHttp(
-                        ListenAddress.of(http.get().endpoint()),
-                        tls("http", http.get().tls()),
-                        http.get().maxRequestBodySize(),
-                        http.get().cors());
-    }
-
-    private static int grpc(Config config, Receivers receivers) throws IOException {
-        Optional<ReceiversConfig.Grpc> grpc = config.distributor().receivers().otlpGrpc();
-        return grpc.isEmpty()
-                ? 0
-                : receivers.startGrpc(
-                        ListenAddress.of(grpc.get().endpoint()),
-                        tls("grpc", grpc.get().tls()),
-                        grpc.get().maxRecvMsgSizeBytes());
-    }
-
-    /**
-     * How a receiver speaks.
-     *
-     * @param protocol {@code http} or {@code grpc}
-     * @throws IOException naming the key, and the file, of a certificate or key that cannot be used
-     */
-    static ListenerTls tls(String protocol, Optional<ReceiversConfig.Tls> tls) throws IOException {
-        return tls.isEmpty()
-                ? ListenerTls.NONE
-                : ListenerTls.of(
-                        "distributor.receivers.otlp.protocols." + protocol + ".tls", tls.get());
+        if (!config.forwarders().isEmpty()) {
+            shell.intake("forwarders", forwarders);
+        }
+        distributor =
+                new Distributor(
+                        forwarders,
+                        tenant -> shell.tenants().ingestionLimits(tenant, distributors),
+                        config,
+                        shell.metrics());
+        receivers = new Receivers(distributor, shell.gate(), new MemoryBudget(memory - forwarded));
+        shell.intake("distributor", receivers)
+                .start(config.receivers(), shell.config().multitenancyEnabled());
     }
 
     /** Of OTLP/HTTP; 0 if that is not configured. */
     int httpPort() {
-        return httpPort;
+        return receivers.port("otlp.protocols.http");
     }
 
     /** Of OTLP/gRPC; 0 if that is not configured. */
     int grpcPort() {
-        return grpcPort;
+        return receivers.port("otlp.protocols.grpc");
     }
 }

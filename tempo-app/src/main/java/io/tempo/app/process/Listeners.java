@@ -6,6 +6,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.tempo.core.config.ListenerTlsConfig;
 import io.tempo.core.config.ServerConfig;
 import io.tempo.core.server.Gate;
+import io.tempo.core.server.ListenAddress;
 import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.PlainErrors;
 import io.tempo.core.server.Servers;

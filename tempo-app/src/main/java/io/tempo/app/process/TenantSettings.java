@@ -38,6 +38,7 @@ record TenantSettings(
                 ingestion.rateLimitBytes(),
                 ingestion.burstSizeBytes(),
                 ingestion.retryInfoEnabled(),
+                limits(tenant).maxAttributeBytes(),
                 ingestion.rateStrategy() == RateStrategy.GLOBAL ? distributors.getAsInt() : 1);
     }
 

@@ -20,7 +20,8 @@ import java.util.function.IntPredicate;
  * descendants. No span has the parent's numbers.
  *
  * <p>Spans that are among their own ancestors, and what is below them, have 0 throughout, as have
- * all spans of a trace where three spans share an id.
+ * all spans of a trace where spans of three kinds share an id. Of the parts of a span, which have
+ * one id and kind, the first has the children.
  */
 public final class NestedSets {
 
@@ -249,7 +250,7 @@ public final class NestedSets {
             }
         }
 
-        /** Enters the ids of a trace's spans; false if three spans share one. */
+        /** Enters the ids of a trace's spans; false if spans of three kinds share one. */
         private boolean indexIds(int count) {
             clearTable(count);
             Arrays.fill(twin, 0, count, -1);
@@ -258,11 +259,14 @@ public final class NestedSets {
                 while (idTable[slot] != 0 && id[idTable[slot] - 1] != id[i]) {
                     slot = slot + 1 & mask;
                 }
-                if (idTable[slot] == 0) {
+                int first = idTable[slot] - 1;
+                if (first < 0) {
                     idTable[slot] = i + 1;
-                } else if (twin[idTable[slot] - 1] < 0) {
-                    twin[idTable[slot] - 1] = i;
-                } else {
+                } else if (kind[i] == kind[first]) {
+                    continue; // a further part of the first
+                } else if (twin[first] < 0) {
+                    twin[first] = i;
+                } else if (kind[i] != kind[twin[first]]) {
                     return false;
                 }
             }

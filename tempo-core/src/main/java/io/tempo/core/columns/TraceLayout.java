@@ -8,8 +8,8 @@ import java.util.Arrays;
  * The order in which the spans of {@link SpanColumns} are stored and answered: traces ascending by
  * id; within a trace its resources in order of first appearance, within a resource its scopes
  * likewise, within a scope its spans in order of arrival. Resources and scopes that are equal in
- * content are one. A span that repeats an earlier one of its trace (same span id and kind) is left
- * out.
+ * content are one. A span that repeats an earlier one of its trace (same id, kind and content) is
+ * left out; the parts of a span that was reported in several all stay.
  *
  * <p>Everything is an ordinal of the columns. Ranges are given by their starts, with one more at
  * the end; arrays may be longer. Immutable; thread-safe.
@@ -19,6 +19,9 @@ import java.util.Arrays;
 public final class TraceLayout {
 
     private static final int KINDS = 6;
+
+    /** Further spans with one id and kind stay without comparison, which keeps the cost linear. */
+    private static final int MAX_COMPARED_PARTS = 16;
 
     public final int traceCount;
 
@@ -221,10 +224,16 @@ public final class TraceLayout {
             long id = c.spanId[span];
             int kind = identityKind(c.spanKind[span]);
             int slot = SeededHash.of(id, kind) & mask;
+            int parts = 0;
             while (idTable[slot] != 0) {
                 int other = idTable[slot] - 1;
                 if (c.spanId[other] == id && identityKind(c.spanKind[other]) == kind) {
-                    return false;
+                    if (SpanRepeats.areEqual(c, other, span)) {
+                        return false;
+                    }
+                    if (++parts == MAX_COMPARED_PARTS) {
+                        return true;
+                    }
                 }
                 slot = slot + 1 & mask;
             }

@@ -3,6 +3,7 @@ package io.tempo.core.config;
 import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
+import java.util.List;
 
 /**
  * Block {@code distributor}: receivers and what is done to spans as they come in.
@@ -12,6 +13,7 @@ import java.time.Duration;
  */
 public record DistributorConfig(
         ReceiversConfig receivers,
+        List<ForwarderConfig> forwarders,
         LogSpans logReceivedSpans,
         LogSpans logDiscardedSpans,
         MetricReceivedSpans metricReceivedSpans,
@@ -21,6 +23,7 @@ public record DistributorConfig(
     static DistributorConfig of(Section s) {
         return new DistributorConfig(
                 ReceiversConfig.of(s.section("receivers")),
+                s.list("forwarders", ForwarderConfig::of),
                 LogSpans.of(s.section("log_received_spans")),
                 LogSpans.of(s.section("log_discarded_spans")),
                 MetricReceivedSpans.of(s.section("metric_received_spans")),

@@ -8,15 +8,21 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Block {@code distributor.receivers}, whose keys are those of the OpenTelemetry collector's
- * receivers.
- *
- * @param otlp absent if not configured
+ * Block {@code distributor.receivers}, whose keys are those of the OpenTelemetry Collector's
+ * receivers. Receivers and protocols that are not configured are absent.
  */
-public record ReceiversConfig(Optional<Otlp> otlp) {
+public record ReceiversConfig(
+        Optional<Otlp> otlp,
+        Optional<Jaeger> jaeger,
+        Optional<Zipkin> zipkin,
+        Optional<KafkaReceiverConfig> kafka) {
 
     static ReceiversConfig of(Section s) {
-        return new ReceiversConfig(s.optional("otlp").map(Otlp::of));
+        return new ReceiversConfig(
+                s.optional("otlp").map(Otlp::of),
+                s.optional("jaeger").map(Jaeger::of),
+                s.optional("zipkin").map(Zipkin::of),
+                s.optional("kafka").map(KafkaReceiverConfig::of));
     }
 
     /** The OTLP/gRPC receiver, if there is one. */
@@ -25,7 +31,7 @@ public record ReceiversConfig(Optional<Otlp> otlp) {
     }
 
     /** The OTLP/HTTP receiver, if there is one. */
-    public Optional<Http> otlpHttp() {
+    public Optional<OtlpHttp> otlpHttp() {
         return otlp().flatMap(o -> o.protocols().http());
     }
 
@@ -38,16 +44,90 @@ public record ReceiversConfig(Optional<Otlp> otlp) {
     }
 
     /** The protocols that are on. */
-    public record Protocols(Optional<Grpc> grpc, Optional<Http> http) {
+    public record Protocols(Optional<Grpc> grpc, Optional<OtlpHttp> http) {
 
         static Protocols of(Section s) {
             return new Protocols(
-                    s.optional("grpc").map(Grpc::of), s.optional("http").map(Http::of));
+                    s.optional("grpc").map(Grpc::of), s.optional("http").map(OtlpHttp::of));
+        }
+    }
+
+    /** OTLP over HTTP. */
+    public record OtlpHttp(@Inline Http server, String tracesUrlPath) {
+
+        static OtlpHttp of(Section s) {
+            return new OtlpHttp(Http.of(s), s.text("traces_url_path"));
+        }
+
+        /** The path that spans are posted to; it begins with a slash. */
+        public String path() {
+            return tracesUrlPath().startsWith("/") ? tracesUrlPath() : "/" + tracesUrlPath();
+        }
+    }
+
+    /** Receiver {@code jaeger}. */
+    public record Jaeger(JaegerProtocols protocols) {
+
+        static Jaeger of(Section s) {
+            Section protocols = s.section("protocols");
+            return new Jaeger(
+                    new JaegerProtocols(
+                            protocols.optional("grpc").map(Grpc::of),
+                            protocols.optional("thrift_http").map(Http::of),
+                            protocols.optional("thrift_compact").map(Udp::of),
+                            protocols.optional("thrift_binary").map(Udp::of)));
+        }
+    }
+
+    /** The protocols of Jaeger that are on. */
+    public record JaegerProtocols(
+            Optional<Grpc> grpc,
+            Optional<Http> thriftHttp,
+            Optional<Udp> thriftCompact,
+            Optional<Udp> thriftBinary) {}
+
+    /**
+     * Receiver {@code zipkin}.
+     *
+     * @param parseStringTags whether tags that look like numbers and booleans become such
+     */
+    public record Zipkin(@Inline Http server, boolean parseStringTags) {
+
+        static Zipkin of(Section s) {
+            return new Zipkin(Http.of(s), s.bool("parse_string_tags"));
         }
     }
 
     /**
-     * OTLP over gRPC.
+     * A UDP socket.
+     *
+     * @param endpoint host:port; no host for all interfaces
+     * @param tenant of all datagrams; "" if it is not set
+     * @param queueSize datagrams that may wait for a worker
+     * @param maxPacketSize bytes
+     * @param socketBufferSize bytes; 0 for the system's default
+     */
+    public record Udp(
+            String endpoint,
+            String tenant,
+            int queueSize,
+            int maxPacketSize,
+            int workers,
+            int socketBufferSize) {
+
+        static Udp of(Section s) {
+            return new Udp(
+                    s.text("endpoint"),
+                    s.text("tenant"),
+                    s.integer("queue_size"),
+                    s.integer("max_packet_size"),
+                    s.integer("workers"),
+                    s.integer("socket_buffer_size"));
+        }
+    }
+
+    /**
+     * A gRPC server.
      *
      * @param endpoint host:port; no host for all interfaces
      * @param maxRecvMsgSizeMib 0 for the default, {@value #DEFAULT_MAX_RECV_MIB}
@@ -78,10 +158,10 @@ public record ReceiversConfig(Optional<Otlp> otlp) {
     }
 
     /**
-     * OTLP over HTTP.
+     * An HTTP server.
      *
      * @param endpoint host:port; no host for all interfaces
-     * @param maxRequestBodySize bytes, after decompression
+     * @param maxRequestBodySize bytes, after decompression; 0 for the default
      * @param readTimeout zero for none
      * @param writeTimeout zero for none
      * @param idleTimeout zero for none
@@ -91,10 +171,12 @@ public record ReceiversConfig(Optional<Otlp> otlp) {
             Optional<Tls> tls,
             Optional<CorsConfig> cors,
             int maxRequestBodySize,
-            String tracesUrlPath,
             Duration readTimeout,
             Duration writeTimeout,
-            Duration idleTimeout) {
+            Duration idleTimeout,
+            boolean keepAlivesEnabled) {
+
+        private static final int DEFAULT_MAX_BODY_BYTES = 20 << 20;
 
         static Http of(Section s) {
             return new Http(
@@ -102,10 +184,15 @@ public record ReceiversConfig(Optional<Otlp> otlp) {
                     s.optional("tls").map(Tls::of),
                     s.optional("cors").map(CorsConfig::of),
                     s.integer("max_request_body_size"),
-                    s.text("traces_url_path"),
                     s.duration("read_timeout"),
                     s.duration("write_timeout"),
-                    s.duration("idle_timeout"));
+                    s.duration("idle_timeout"),
+                    s.bool("keep_alives_enabled"));
+        }
+
+        /** The largest body that is taken, in bytes. */
+        public int maxBodyBytes() {
+            return maxRequestBodySize() == 0 ? DEFAULT_MAX_BODY_BYTES : maxRequestBodySize();
         }
     }
 
@@ -136,15 +223,11 @@ public record ReceiversConfig(Optional<Otlp> otlp) {
         }
     }
 
-    /** What keeps connections alive and what ends them. */
-    public record Keepalive(
-            Optional<ServerParameters> serverParameters,
-            Optional<EnforcementPolicy> enforcementPolicy) {
+    /** Keep-alive pings, and limits on the life of connections. */
+    public record Keepalive(Optional<ServerParameters> serverParameters) {
 
         static Keepalive of(Section s) {
-            return new Keepalive(
-                    s.optional("server_parameters").map(ServerParameters::of),
-                    s.optional("enforcement_policy").map(EnforcementPolicy::of));
+            return new Keepalive(s.optional("server_parameters").map(ServerParameters::of));
         }
     }
 
@@ -163,14 +246,6 @@ public record ReceiversConfig(Optional<Otlp> otlp) {
                     s.duration("max_connection_age_grace"),
                     s.duration("time"),
                     s.duration("timeout"));
-        }
-    }
-
-    /** How often clients may ping. */
-    public record EnforcementPolicy(Duration minTime, boolean permitWithoutStream) {
-
-        static EnforcementPolicy of(Section s) {
-            return new EnforcementPolicy(s.duration("min_time"), s.bool("permit_without_stream"));
         }
     }
 }

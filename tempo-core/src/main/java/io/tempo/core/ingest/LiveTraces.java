@@ -2,10 +2,12 @@ package io.tempo.core.ingest;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.otlp.TruncationMarks;
 
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 
 /**
@@ -40,6 +42,33 @@ public final class LiveTraces {
 
         public int exceededExample;
 
+        /** The refused spans, by reason. */
+        private final BitSet tooLarge = new BitSet();
+
+        private final BitSet exceeded = new BitSet();
+
+        /** For each trace that this request takes over the limit, the span that does it. */
+        private int[] crossing = new int[0];
+
+        private int crossings;
+
+        /**
+         * What to store instead of the request, without {@link #refusedSpans}: the request itself,
+         * or if it takes traces over the limit, a copy that ends with a marker span for each.
+         */
+        public SpanBatch marked(SpanBatch batch) {
+            return crossings == 0
+                    ? batch
+                    : TruncationMarks.withMarkerSpans(batch, crossing, crossings);
+        }
+
+        void cross(int span) {
+            if (crossings == crossing.length) {
+                crossing = Arrays.copyOf(crossing, Math.max(4, crossings * 2));
+            }
+            crossing[crossings++] = span;
+        }
+
         void refuse(int span) {
             if (refused == refusedSpans.length) {
                 refusedSpans = Arrays.copyOf(refusedSpans, Math.max(64, refused * 2));
@@ -51,6 +80,9 @@ public final class LiveTraces {
             refused = 0;
             traceTooLarge = 0;
             liveTracesExceeded = 0;
+            crossings = 0;
+            tooLarge.clear();
+            exceeded.clear();
         }
 
         /** The same for people, with an example of each reason. */
@@ -66,7 +98,8 @@ public final class LiveTraces {
                                 traceTooLarge,
                                 "trace %s of tenant %s has more than %,d bytes (max_bytes_per_trace)"
                                         .formatted(
-                                                batch.traceId(tooLargeExample), tenant, maxBytes)));
+                                                batch.traceId(tooLargeExample), tenant, maxBytes),
+                                (BitSet) tooLarge.clone()));
             }
             if (liveTracesExceeded > 0) {
                 refusals.add(
@@ -74,7 +107,8 @@ public final class LiveTraces {
                                 "live_traces_exceeded",
                                 liveTracesExceeded,
                                 "tenant %s has %,d live traces already (max_traces_per_user)"
-                                        .formatted(tenant, maxLive)));
+                                        .formatted(tenant, maxLive),
+                                (BitSet) exceeded.clone()));
             }
             return new PushResult(refusals);
         }
@@ -92,6 +126,9 @@ public final class LiveTraces {
 
     /** Entry of each span of the request being admitted; -1 for none. */
     private int[] entryOfSpan = new int[MIN_ENTRIES];
+
+    /** Spans of the request being admitted, without the markers that may follow them. */
+    private int admittedSpans;
 
     private final Admission admission = new Admission();
 
@@ -120,6 +157,7 @@ public final class LiveTraces {
     public Admission admit(SpanBatch batch, long nowMillis, long maxBytes, int maxLive) {
         admission.clear();
         int n = batch.spanCount();
+        admittedSpans = n;
         if (entryOfSpan.length < n) {
             entryOfSpan = new int[Math.max(n, entryOfSpan.length * 2)];
         }
@@ -141,7 +179,12 @@ public final class LiveTraces {
             } else {
                 bytes[entry] += batch.spanLength(s);
                 lastMillis[entry] = nowMillis;
-                anyOver |= maxBytes > 0 && bytes[entry] > maxBytes;
+                if (maxBytes > 0 && bytes[entry] > maxBytes) {
+                    anyOver = true;
+                    if (bytes[entry] - batch.spanLength(s) <= maxBytes) {
+                        admission.cross(s);
+                    }
+                }
             }
         }
         if (anyOver) {
@@ -157,11 +200,13 @@ public final class LiveTraces {
                 if (admission.liveTracesExceeded++ == 0) {
                     admission.exceededExample = s;
                 }
+                admission.exceeded.set(s);
                 admission.refuse(s);
             } else if (maxBytes > 0 && bytes[entry] > maxBytes) {
                 if (admission.traceTooLarge++ == 0) {
                     admission.tooLargeExample = s;
                 }
+                admission.tooLarge.set(s);
                 admission.refuse(s);
             }
         }
@@ -169,7 +214,7 @@ public final class LiveTraces {
 
     /** Takes back what {@link #admit} counted last, because nothing of the request was stored. */
     public void undo(SpanBatch batch) {
-        for (int s = 0; s < batch.spanCount(); s++) {
+        for (int s = 0; s < admittedSpans; s++) {
             if (entryOfSpan[s] >= 0) {
                 bytes[entryOfSpan[s]] -= batch.spanLength(s);
             }

@@ -1,5 +1,6 @@
 package io.tempo.core.ingest;
 
+import java.util.BitSet;
 import java.util.List;
 
 /**
@@ -31,6 +32,13 @@ public record PushResult(List<Refusal> refusals) {
      * @param reason the value of the label {@code reason} of {@code tempo_discarded_spans_total}
      * @param spans how many
      * @param message which limit, and what the first such span ran into
+     * @param indexes which spans of the batch; empty if that is not known. Not to be changed.
      */
-    public record Refusal(String reason, int spans, String message) {}
+    public record Refusal(String reason, int spans, String message, BitSet indexes) {
+
+        /** A refusal that does not say which spans it concerns. */
+        public Refusal(String reason, int spans, String message) {
+            this(reason, spans, message, new BitSet());
+        }
+    }
 }

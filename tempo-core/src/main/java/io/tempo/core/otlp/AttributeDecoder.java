@@ -309,13 +309,7 @@ final class AttributeDecoder {
     /** How much to keep of a text that is too long: up to the character that does not fit. */
     private int cut(int from, int length) {
         truncated = true;
-        int end = from + maxBytes;
-        int floor = Math.max(from, end - 3);
-        int p = end;
-        while (p > floor && (bytes[p] & 0xC0) == 0x80) {
-            p--;
-        }
-        return (bytes[p] & 0xC0) == 0x80 ? maxBytes : p - from;
+        return AttributeTruncation.kept(bytes, from, length, maxBytes);
     }
 
     private int length() {

@@ -95,19 +95,23 @@ final class MessageType {
     static final MessageType SCOPE_SPANS =
             new MessageType("ScopeSpans")
                     .message(1, "scope", SCOPE)
+                    .alias("instrumentationLibrary", 1)
                     .repeated(2, "spans", SPAN)
                     .scalar(3, "schema_url", Kind.TEXT);
     static final MessageType RESOURCE_SPANS =
             new MessageType("ResourceSpans")
                     .message(1, "resource", RESOURCE)
                     .repeated(2, "scope_spans", SCOPE_SPANS)
+                    .alias("instrumentationLibrarySpans", 2)
                     .scalar(3, "schema_url", Kind.TEXT);
 
     /**
      * ExportTraceServiceRequest, TracesData and tempopb's Trace, which are the same on the wire.
      */
     static final MessageType REQUEST =
-            new MessageType("TracesData").repeated(1, "resource_spans", RESOURCE_SPANS);
+            new MessageType("TracesData")
+                    .repeated(1, "resource_spans", RESOURCE_SPANS)
+                    .alias("batches", 1);
 
     private static final int MAX_FIELD = 16;
 
@@ -152,6 +156,12 @@ final class MessageType {
 
     private MessageType repeated(int number, String fieldName, MessageType type) {
         return add(new Field(number, fieldName, camelCase(fieldName), Kind.MESSAGE, type, true));
+    }
+
+    /** A former name of a field, which Grafana and Tempo's first trace API still write. */
+    private MessageType alias(String jsonName, int number) {
+        byName.put(jsonName, fields[number]);
+        return this;
     }
 
     private MessageType add(Field field) {

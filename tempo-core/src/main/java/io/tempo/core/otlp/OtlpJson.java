@@ -28,6 +28,10 @@ import java.util.List;
  * numbers as strings or numbers, numbers and booleans as text, enums as names or numbers, unknown
  * fields, nulls. Ids must have their exact length or be empty; base64 is taken as well, as
  * protobuf's own mapping writes them. Bytes that are no UTF-8 become U+FFFD.
+ *
+ * <p>Saved traces are read too: Grafana's downloads, and the answers of the trace APIs, which wrap
+ * the request in {@code trace} or {@code result}. JSON with unknown content and no spans is refused,
+ * since accepting it would lose data silently.
  */
 public final class OtlpJson {
 
@@ -56,6 +60,10 @@ public final class OtlpJson {
 
     private final JsonParser parser;
     private final ProtoWriter out;
+    private boolean hasSpans;
+
+    /** The path of the first list or object that was skipped as unknown; null if none was. */
+    private String skipped;
 
     private OtlpJson(JsonParser parser, ProtoWriter out) {
         this.parser = parser;
@@ -93,6 +101,20 @@ public final class OtlpJson {
         return toProtobuf(json, 0, json.length);
     }
 
+    /**
+     * Converts the one ResourceSpans that begins at a parser's current token, for files that are
+     * too large to be held whole.
+     *
+     * @return a request in protobuf; not checked further
+     * @throws OtlpException if it is not a ResourceSpans
+     * @throws IOException as the parser does
+     */
+    public static byte[] resourceSpans(JsonParser parser) throws IOException {
+        ProtoWriter out = new ProtoWriter(0);
+        new OtlpJson(parser, out).value(MessageType.REQUEST.field(1));
+        return out.toByteArray();
+    }
+
     private byte[] read() throws IOException {
         if (parser.nextToken() != JsonToken.START_OBJECT) {
             throw unexpected("an object");
@@ -101,16 +123,38 @@ public final class OtlpJson {
         if (parser.nextToken() != null) {
             throw unexpected("the end of the request");
         }
+        if (!hasSpans && skipped != null) {
+            throw new OtlpException(
+                    "no OTLP spans found: "
+                            + quoted(skipped)
+                            + " is not a field of OTLP. Expected resourceSpans, scopeSpans, spans;"
+                            + " files of Jaeger and Zipkin are loaded with tempo import");
+        }
         return out.toByteArray();
+    }
+
+    private void unknown(MessageType type, String name) throws IOException {
+        if (type == MessageType.REQUEST
+                && parser.currentToken() == JsonToken.START_OBJECT
+                && (name.equals("trace") || name.equals("result"))) {
+            message(type);
+            return;
+        }
+        if (skipped == null && parser.currentToken().isStructStart()) {
+            skipped = parser.getParsingContext().getParent().pathAsPointer().toString();
+        }
+        parser.skipChildren();
     }
 
     /** The fields of an object whose brace was read. */
     private void message(MessageType type) throws IOException {
+        hasSpans |= type == MessageType.SPAN;
         while (parser.nextToken() != JsonToken.END_OBJECT) {
-            Field field = type.field(parser.currentName());
+            String name = parser.currentName();
+            Field field = type.field(name);
             JsonToken token = parser.nextToken();
             if (field == null) {
-                parser.skipChildren();
+                unknown(type, name);
             } else if (token != JsonToken.VALUE_NULL) {
                 if (field.repeated()) {
                     list(field);

@@ -91,6 +91,15 @@ public final class OtlpScanner {
         return scan(body, 0, body.length);
     }
 
+    /** Scans a request that was put together from the parts of scanned ones. */
+    static SpanBatch scanOwn(ProtoWriter request) {
+        try {
+            return scan(request.array(), 0, request.size());
+        } catch (OtlpException e) {
+            throw new IllegalStateException("a rewritten request is malformed", e);
+        }
+    }
+
     private void request(int end) throws OtlpException {
         while (pos < end) {
             int tag = tag(MessageType.REQUEST, end);

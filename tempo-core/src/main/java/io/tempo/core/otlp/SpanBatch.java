@@ -2,6 +2,7 @@ package io.tempo.core.otlp;
 
 import io.tempo.core.model.TraceId;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -21,6 +22,8 @@ public final class SpanBatch {
 
     private static final SpanRejection.Reason[] REASONS = SpanRejection.Reason.values();
 
+    private static final byte[] SERVICE_NAME = "service.name".getBytes(StandardCharsets.UTF_8);
+
     final byte[] body;
     private final int requestOffset;
     private final int wireBytes;
@@ -35,6 +38,7 @@ public final class SpanBatch {
     int resourceCount;
     int[] resourceOffset = new int[4];
     int[] resourceLength = new int[4];
+    private int[] resourceRejected = new int[4];
 
     int scopeCount;
     int[] scopeOffset = new int[4];
@@ -127,6 +131,59 @@ public final class SpanBatch {
         return resourceLength[resource];
     }
 
+    /** The {@code service.name} of a resource; "" if it has none that is a string. */
+    public String serviceName(int resource) {
+        int from = resourceOffset[resource];
+        WireCursor fields = new WireCursor(body, from, from + resourceLength[resource]);
+        AttributeCursor attribute = new AttributeCursor();
+        while (fields.next()) {
+            if (fields.field() != SpanFields.RESOURCE_ATTRIBUTES) {
+                continue;
+            }
+            attribute.split(body, fields.start(), fields.end());
+            int key = attribute.keyOffset();
+            if (Arrays.equals(
+                    body, key, key + attribute.keyLength(), SERVICE_NAME, 0, SERVICE_NAME.length)) {
+                WireCursor value = new WireCursor(body, attribute.valueFrom(), attribute.valueEnd());
+                return value.next() && value.field() == 1
+                        ? new String(body, value.start(), value.length(), StandardCharsets.UTF_8)
+                        : "";
+            }
+        }
+        return "";
+    }
+
+    /** Spans of a resource that were left out. */
+    public int rejectedSpans(int resource) {
+        return resourceRejected[resource];
+    }
+
+    /**
+     * Encodes a range of the spans, with their resources and scopes, as a request of their own.
+     * Schema URLs are left out.
+     *
+     * @param to exclusive
+     */
+    public byte[] encode(int from, int to) {
+        ProtoWriter out = new ProtoWriter(0);
+        for (int s = from; s < to; ) {
+            int resource = spanResource(s);
+            int resourceSpans = out.begin(1);
+            out.bytes(1, body, resourceOffset[resource], resourceLength[resource]);
+            while (s < to && spanResource(s) == resource) {
+                int scope = spanScope[s];
+                int scopeSpans = out.begin(2);
+                out.bytes(1, body, scopeOffset[scope], scopeLength[scope]);
+                for (; s < to && spanScope[s] == scope; s++) {
+                    out.bytes(2, body, spanOffset[s], spanLength[s]);
+                }
+                out.end(scopeSpans);
+            }
+            out.end(resourceSpans);
+        }
+        return out.toByteArray();
+    }
+
     public int scopeCount() {
         return scopeCount;
     }
@@ -176,6 +233,7 @@ public final class SpanBatch {
         if (resourceCount == resourceOffset.length) {
             resourceOffset = Arrays.copyOf(resourceOffset, resourceCount * 2);
             resourceLength = Arrays.copyOf(resourceLength, resourceCount * 2);
+            resourceRejected = Arrays.copyOf(resourceRejected, resourceCount * 2);
         }
         return resourceCount++;
     }
@@ -220,6 +278,7 @@ public final class SpanBatch {
 
     /** Counts a span that is left out; true if the reason still lacks an example. */
     boolean reject(SpanRejection.Reason reason) {
+        resourceRejected[resourceCount - 1]++;
         return rejected[reason.ordinal()]++ == 0;
     }
 

@@ -13,15 +13,16 @@ import io.tempo.core.columns.SpanColumnsBuilder;
 
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Puts a trace together from the parts of it that were found in several places. A span is known by
- * its id and kind; of equal ones the first that is added stays. Parts are appended, their resources
- * not merged; if two or more parts had spans, spans are sorted by start and id within their scope,
+ * its id and kind; one that repeats an earlier one is left out, and one that adds to it is joined
+ * with it ({@link SpanParts}). Parts of the trace are appended, their resources not merged;
+ * if two or more parts had spans, spans are sorted by start and id within their scope,
  * scopes by their first span, resources by their first scope. Spans of a server that share their id
  * with the client's are given one of their own, see {@link SharedSpanIds}.
  *
@@ -44,7 +45,8 @@ public final class TraceCombiner {
 
     private final long maxBytes;
     private final Span begin;
-    private final Set<SpanKey> seen = new HashSet<>();
+    private final Map<SpanKey, Span> seen = new HashMap<>();
+    private boolean hasSpanParts;
     private List<ResourceSpans.Builder> resources = new ArrayList<>();
     private int parts;
     private long size;
@@ -151,6 +153,9 @@ public final class TraceCombiner {
 
     /** The whole trace. Ends the use of this combiner. */
     public TracesData result() {
+        if (hasSpanParts) {
+            SpanParts.join(resources);
+        }
         sort();
         SharedSpanIds.separate(resources);
         return trace();
@@ -180,10 +185,13 @@ public final class TraceCombiner {
 
     private void addSpans(ScopeSpans scope, ScopeSpans.Builder kept) {
         for (Span span : scope.getSpansList()) {
-            if (takesFrom(span)
-                    && TraceCut.OLDEST_FIRST.compare(span, begin) >= 0
-                    && seen.add(SpanKey.of(span))) {
-                Span stored = asStored(span);
+            if (!takesFrom(span) || TraceCut.OLDEST_FIRST.compare(span, begin) < 0) {
+                continue;
+            }
+            Span stored = asStored(span);
+            Span first = seen.putIfAbsent(SpanKey.of(span), stored);
+            if (first == null || !SpanParts.repeats(first, stored)) {
+                hasSpanParts |= first != null;
                 size += TraceCut.bytes(stored);
                 kept.addSpans(stored);
             }
@@ -197,6 +205,7 @@ public final class TraceCombiner {
         if (cut.end() != null) {
             // Otherwise there is but the one span that always stays.
             end = cut.end();
+            seen.values().removeIf(span -> !takesFrom(span));
         }
     }
 

@@ -153,7 +153,8 @@ public abstract class RawUnaryGrpcService implements HttpService {
                 HttpHeaders.of("grpc-status", "0"));
     }
 
-    private static HttpResponse failure(Throwable failure) {
+    /** The answer to a call that failed, as {@link RequestException#of} describes the failure. */
+    public static HttpResponse failure(Throwable failure) {
         RequestException refusal = RequestException.of(failure, log);
         var headers =
                 ResponseHeaders.builder(HttpStatus.OK)

@@ -65,7 +65,7 @@ public final class RequestBody implements AutoCloseable {
      * @throws RequestException RESOURCE_EXHAUSTED, retryable, if the budget is used up; {@link
      *     RequestException#neverFits} if it is too small for this body alone
      */
-    void acquire(long more) throws RequestException {
+    public void acquire(long more) throws RequestException {
         if (acquired + more > budget.limit()) {
             throw RequestException.neverFits(
                     "the request body needs %d bytes of memory, more than the limit of %d for all request bodies: send smaller batches, or give the server more heap"

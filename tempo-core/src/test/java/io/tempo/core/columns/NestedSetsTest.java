@@ -125,6 +125,15 @@ class NestedSetsTest {
     }
 
     @Test
+    void aSecondPartOfASharedSpanLeavesTheTraceItsNumbers() {
+        spans.begin(1, 1, 0).kind(TestSpans.CLIENT).end();
+        spans.begin(1, 1, 0).kind(TestSpans.SERVER).end();
+        spans.begin(1, 1, 0).kind(TestSpans.SERVER).name("second part").end();
+        spans.begin(1, 2, 1).end();
+        assertThat(numbers()).hasSize(4).allMatch(numbers -> numbers.get(1) > 0);
+    }
+
+    @Test
     void shortIdsArePaddedAndEightZeroBytesAreNoParent() {
         spans.begin(1, 0, 0).end();
         spans.begin(1, 1L << 56, 0);

@@ -102,11 +102,12 @@ class TraceLayoutTest {
         spans.begin(2, 7, 0).kind(TestSpans.CLIENT).name("c").end();
         spans.begin(1, 7, 9).kind(TestSpans.CLIENT).name("d").end();
         spans.begin(1, 8, 0).kind(0).name("e").end();
-        spans.begin(1, 8, 0).kind(77).name("f").end();
+        spans.begin(1, 8, 0).kind(77).name("e").end();
+        spans.begin(1, 7, 9).kind(TestSpans.CLIENT).name("d").end();
 
         SpanColumns c = spans.columns();
         TraceLayout layout = TraceLayout.of(c);
-        assertThat(describe(c, layout)).isEqualTo("1{service[(abe)]}2{service[(c)]}");
+        assertThat(describe(c, layout)).isEqualTo("1{service[(abde)]}2{service[(c)]}");
         assertThat(layout.duplicateSpans).isEqualTo(2);
     }
 

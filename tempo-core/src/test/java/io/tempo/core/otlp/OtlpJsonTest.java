@@ -316,7 +316,7 @@ class OtlpJsonTest {
         try {
             OtlpScanner.scan(OtlpJson.toProtobuf(json, 0, length));
         } catch (OtlpException e) {
-            assertThat(e).hasMessageStartingWith("malformed OTLP");
+            assertThat(e).hasMessageMatching("(?s)(malformed OTLP|no OTLP spans found).*");
         }
     }
 

@@ -20,7 +20,7 @@ class TraceCombinerTest {
     private static final ByteString TRACE_ID = Traces.hex("0af7651916cd43dd8448eb211c80319c");
 
     @Test
-    void keepsASpanOnceAndTheFirstCopy() throws OtlpException {
+    void keepsASpanOnceButBothOfTwoThatContradictEachOther() throws OtlpException {
         TraceCombiner combiner = new TraceCombiner(0);
         combiner.add(part("a", span(1, SpanKind.SPAN_KIND_SERVER).setName("first")).toByteArray());
         combiner.add(
@@ -28,10 +28,29 @@ class TraceCombinerTest {
                         "a",
                         span(1, SpanKind.SPAN_KIND_SERVER).setName("second"),
                         span(2, SpanKind.SPAN_KIND_CLIENT).setName("new")));
+        combiner.add(part("a", span(1, SpanKind.SPAN_KIND_SERVER).setName("first")));
+        combiner.add(part("a", span(1, SpanKind.SPAN_KIND_SERVER).setName("second")));
         TracesData trace = combiner.result();
-        assertThat(names(trace)).containsExactly("first", "new");
+        assertThat(names(trace)).containsExactly("first", "second", "new");
         assertThat(trace.getResourceSpansCount()).isEqualTo(2);
         assertThat(combiner.partial()).isFalse();
+    }
+
+    @Test
+    void joinsThePartsOfASpan() {
+        Span.Builder begun = span(1, SpanKind.SPAN_KIND_SERVER).setName("job");
+        begun.setStartTimeUnixNano(5).setEndTimeUnixNano(5).addAttributes(Traces.attribute("a", 1));
+        Span.Builder ended = span(1, SpanKind.SPAN_KIND_SERVER).setStartTimeUnixNano(5);
+        ended.setEndTimeUnixNano(9).addAttributes(Traces.attribute("b", 2));
+        ended.addEventsBuilder().setName("done");
+        ended.getStatusBuilder().setCodeValue(2);
+        TraceCombiner combiner = new TraceCombiner(0);
+        combiner.add(part("a", begun));
+        combiner.add(part("a", ended));
+        combiner.add(part("a", ended));
+        TracesData trace = combiner.result();
+        assertThat(trace.getResourceSpansCount()).isEqualTo(1);
+        assertThat(spans(trace)).containsExactly(begun.mergeFrom(ended.build()).build());
     }
 
     @Test

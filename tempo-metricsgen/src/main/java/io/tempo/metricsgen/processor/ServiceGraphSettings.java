@@ -23,9 +23,22 @@ public record ServiceGraphSettings(
 
     static final String SERVICE_NAME = "service.name";
     static final String PEER_SERVICE = "peer.service";
+
+    /** The newer name of {@link #PEER_SERVICE}, and the name of Zipkin's remote endpoint. */
+    static final String SERVICE_PEER_NAME = "service.peer.name";
+
     static final String SERVER_ADDRESS = "server.address";
     static final String NETWORK_ADDRESS = "network.peer.address";
     static final String NETWORK_PORT = "network.peer.port";
+
+    /** The configured peer attributes, where {@code peer.service} stands for both its names. */
+    List<String> peerAttributes() {
+        List<String> names = new ArrayList<>(config.peerAttributes());
+        if (names.contains(PEER_SERVICE) && !names.contains(SERVICE_PEER_NAME)) {
+            names.add(names.indexOf(PEER_SERVICE) + 1, SERVICE_PEER_NAME);
+        }
+        return names;
+    }
 
     /** The attributes that are read. */
     List<String> attributes() {
@@ -34,6 +47,7 @@ public record ServiceGraphSettings(
                         List.of(
                                 SERVICE_NAME,
                                 PEER_SERVICE,
+                                SERVICE_PEER_NAME,
                                 SERVER_ADDRESS,
                                 NETWORK_ADDRESS,
                                 NETWORK_PORT));

@@ -45,6 +45,7 @@ final class ServiceGraphs {
 
     private final int serviceName;
     private final int peerService;
+    private final int servicePeerName;
     private final int serverAddress;
     private final int networkAddress;
     private final int networkPort;
@@ -85,11 +86,12 @@ final class ServiceGraphs {
         waitMillis = config.waitForOtherHalf().toMillis();
         serviceName = keys.number(ServiceGraphSettings.SERVICE_NAME);
         peerService = keys.number(ServiceGraphSettings.PEER_SERVICE);
+        servicePeerName = keys.number(ServiceGraphSettings.SERVICE_PEER_NAME);
         serverAddress = keys.number(ServiceGraphSettings.SERVER_ADDRESS);
         networkAddress = keys.number(ServiceGraphSettings.NETWORK_ADDRESS);
         networkPort = keys.number(ServiceGraphSettings.NETWORK_PORT);
         dimensions = numbers(config.dimensions(), keys);
-        peers = numbers(config.peerAttributes(), keys);
+        peers = numbers(settings.peerAttributes(), keys);
         databases = numbers(config.databaseNameAttributes(), keys);
         spanDimensions = new int[dimensions.length];
         clientText = registry.constant("client");
@@ -197,6 +199,9 @@ final class ServiceGraphs {
 
     private int databaseServer(SpanFields span, int name) {
         int server = values.of(span.attributes, peerService);
+        if (server == 0) {
+            server = values.of(span.attributes, servicePeerName);
+        }
         if (server == 0) {
             server = values.of(span.attributes, serverAddress);
         }

@@ -61,6 +61,17 @@ class ServiceGraphsTest {
     }
 
     @Test
+    void aRemoteEndpointOfZipkinIsANode() {
+        ProcessorRun run = run("enable_virtual_node_label: true");
+        run.send(
+                new SentSpans()
+                        .service("shop")
+                        .span(SPAN_KIND_CLIENT, 1, 0, "pay", 1, with("service.peer.name", "bank")));
+        run.later(10);
+        assertThat(run.series(REQUESTS).keySet()).singleElement().asString().contains("bank");
+    }
+
+    @Test
     void thoseWhoSendNoSpansAreInTheGraph() {
         ProcessorRun run = run("enable_virtual_node_label: true");
 

@@ -12,6 +12,7 @@ import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.otlp.TruncationMarks;
 import io.tempo.core.tempopb.PartialStatus;
 import io.tempo.core.tempopb.TraceByIDMetrics;
 import io.tempo.core.tempopb.TraceByIDResponse;
@@ -23,9 +24,11 @@ import io.tempo.querier.frontend.TraceAnswer;
 import io.tempo.querier.frontend.TraceLookup;
 import io.tempo.querier.frontend.TraceQuery;
 import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.TraceOutline;
 
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
@@ -85,6 +88,9 @@ final class TraceApi {
         List<String> missing = new ArrayList<>();
         if (answer.tooLarge()) {
             missing.add(tooLarge(query));
+        }
+        if (new TruncationMarks().find(answer.trace()).hasMarkerSpan()) {
+            missing.add(TruncationMarks.SPANS_DISCARDED);
         }
         missing.addAll(answer.unreadable());
         return respond(ctx, caller, query, SpanFilter.ALL, answer, TraceBody.Version.V1, missing);
@@ -170,7 +176,10 @@ final class TraceApi {
             kept.ifPresent(some -> messages.add(answer.tooLarge() ? 1 : 0, FILTERED));
             trace = kept.orElse(trace);
         }
-        return withoutTrace(messages).setTrace(TraceBody.trace(trace)).build();
+        return TraceBody.withMarks(
+                        withoutTrace(messages), new TruncationMarks().find(answer.trace()))
+                .setTrace(TraceBody.trace(trace))
+                .build();
     }
 
     /** What an answer lacks, in the second version's words. */
@@ -212,6 +221,10 @@ final class TraceApi {
         List<String> missing = new ArrayList<>();
         if (found.isCut()) {
             missing.add("only the oldest " + MAX_OUTLINE + " spans are listed");
+        }
+        if (Arrays.stream(found.outline().column(TraceOutline.Column.ID))
+                .anyMatch(TruncationMarks::isMarkerSpan)) {
+            missing.add(TruncationMarks.SPANS_DISCARDED);
         }
         for (String unreadable : found.unreadable()) {
             missing.add(UNREADABLE + unreadable);

@@ -6,12 +6,15 @@ import com.linecorp.armeria.common.HttpData;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.otlp.TruncationMarks;
+import io.tempo.core.tempopb.PartialStatus;
 import io.tempo.core.tempopb.Trace;
 import io.tempo.core.tempopb.TraceByIDResponse;
 
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.StringJoiner;
 import java.util.function.Consumer;
 
 /**
@@ -33,6 +36,7 @@ final class TraceBody {
     private final Version version;
     private final Consumer<HttpData> sink;
     private final StringBuilder json = new StringBuilder();
+    private final TruncationMarks marks = new TruncationMarks();
     private boolean hasResources;
 
     TraceBody(ResponseFormat format, Version version, Consumer<HttpData> sink) {
@@ -48,6 +52,7 @@ final class TraceBody {
 
     /** Writes the next spans; to be called at least once. */
     void add(TracesData page) {
+        marks.find(page);
         if (format == ResponseFormat.PROTOBUF) {
             Trace trace = trace(page);
             write(
@@ -67,9 +72,10 @@ final class TraceBody {
     /**
      * Ends the body.
      *
-     * @param rest the fields that follow the trace, at least one; ignored in version 1
+     * @param unmarked the fields that follow the trace, at least one; ignored in version 1
      */
-    void finish(TraceByIDResponse rest) {
+    void finish(TraceByIDResponse unmarked) {
+        TraceByIDResponse rest = withMarks(unmarked.toBuilder(), marks).build();
         if (format == ResponseFormat.JSON) {
             json.append(hasResources ? "]}" : "}");
             if (version == Version.V2) {
@@ -79,6 +85,24 @@ final class TraceBody {
         } else if (version == Version.V2) {
             write(rest);
         }
+    }
+
+    /**
+     * Adds what limits cut at ingest to the message. Truncated attributes alone do not make a trace
+     * partial: it has all its spans.
+     */
+    static TraceByIDResponse.Builder withMarks(
+            TraceByIDResponse.Builder response, TruncationMarks marks) {
+        StringJoiner message = new StringJoiner("; ");
+        if (!response.getMessage().isEmpty()) {
+            message.add(response.getMessage());
+        }
+        if (marks.hasMarkerSpan()) {
+            response.setStatus(PartialStatus.PARTIAL);
+            message.add(TruncationMarks.SPANS_DISCARDED);
+        }
+        marks.truncatedAttributes().ifPresent(message::add);
+        return response.setMessage(message.toString());
     }
 
     private void sendJson(int leastLength) {

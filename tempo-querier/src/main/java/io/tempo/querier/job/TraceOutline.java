@@ -19,8 +19,8 @@ import java.util.Optional;
 
 /**
  * The span fields needed to draw a trace, as columns: 36 bytes a span, with shared values stored
- * once. Spans come from several places; one is known by its id and kind, and of equal ones the
- * first stays. Not thread-safe.
+ * once. Spans come from several places; one is known by its id and kind, and its parts and
+ * repetitions are joined. Not thread-safe.
  */
 public final class TraceOutline {
 
@@ -140,12 +140,12 @@ public final class TraceOutline {
     /**
      * Adds spans.
      *
-     * @param spans their ordinals in the columns, none of which repeats another
+     * @param spans their ordinals in the columns
      */
     public void add(SpanColumns c, BitSet spans) {
         int[] ids = new int[c.strings.size()]; // of texts, 1 added
         int[] tuple = new int[COMMON];
-        hasSeveralParts |= count > 0;
+        hasSeveralParts = true;
         reserve(spans.cardinality());
         for (int span = spans.nextSetBit(0); span >= 0; span = spans.nextSetBit(span + 1)) {
             int service = c.resourceServiceName[c.spanResource[span]];
@@ -281,12 +281,35 @@ public final class TraceOutline {
         while (table[slot] != 0) {
             int other = table[slot] - 1;
             if (own[ID][other] == id && common(other, Column.KIND) == kind) {
+                join(other, row);
                 return false;
             }
             slot = slot + 1 & table.length - 1;
         }
         table[slot] = row + 1;
         return true;
+    }
+
+    /** Adds a later part of a span, or a repetition, to its first part. */
+    private void join(int first, int later) {
+        if (own[START][first] == 0) {
+            own[START][first] = own[START][later];
+        }
+        if (own[PARENT][first] == 0) {
+            own[PARENT][first] = own[PARENT][later];
+        }
+        own[DURATION][first] = Math.max(own[DURATION][first], own[DURATION][later]);
+        if (common[first] == common[later]) {
+            return;
+        }
+        int[] tuple = new int[COMMON];
+        for (int i = 0; i < COMMON; i++) {
+            int own = combinations.value(common[first], i);
+            int added = combinations.value(common[later], i);
+            boolean keeps = isText(COLUMNS[OWN + i]) ? texts().length(own) > 0 : own >= added;
+            tuple[i] = keeps ? own : added;
+        }
+        common[first] = combinations.intern(tuple);
     }
 
     private int compare(int a, int b) {

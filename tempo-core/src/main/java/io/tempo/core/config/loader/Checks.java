@@ -5,6 +5,7 @@ import io.tempo.core.config.schema.Position;
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.model.GoDuration;
 
 import java.nio.file.InvalidPathException;
@@ -289,22 +290,46 @@ final class Checks {
 
     private void receivers() {
         Section receivers = values.section("distributor").section("receivers");
-        Section otlp = receivers.section("otlp");
-        boolean none =
-                otlp == null
-                        || otlp.section("protocols").get("grpc") == null
-                                && otlp.section("protocols").get("http") == null;
-        boolean distributes = text("target").equals("all") || text("target").equals("distributor");
-        if (none && distributes) {
-            warn("distributor.receivers", "names no protocol of otlp: no spans can be received");
+        if (receivers(receivers, "distributor.receivers") == 0 && distributes()) {
+            warn("distributor.receivers", "names no protocol: no spans can be received");
         }
-        for (String protocol : new String[] {"grpc", "http"}) {
-            Section listener = otlp == null ? null : otlp.section("protocols").section(protocol);
-            if (listener != null) {
-                endpoint(
-                        "distributor.receivers.otlp.protocols." + protocol + ".endpoint",
-                        listener.text("endpoint"));
+    }
+
+    private boolean distributes() {
+        return text("target").equals("all") || text("target").equals("distributor");
+    }
+
+    /** Checks the receivers in a block, at any depth; returns their number. */
+    private int receivers(Section block, String path) {
+        Map<String, SchemaNode> keys = block.schema().children();
+        if (keys.containsKey("endpoint")) {
+            endpoint(path + ".endpoint", block.text("endpoint"));
+        }
+        if (keys.containsKey("tenant")) {
+            receiverTenant(path, block.text("tenant"));
+        }
+        if (keys.containsKey("endpoint") || keys.containsKey("tenant")) {
+            return 1;
+        }
+        int count = 0;
+        for (String key : keys.keySet()) {
+            if (block.get(key) instanceof Section inner) {
+                count += receivers(inner, path + "." + key);
             }
+        }
+        return count;
+    }
+
+    private void receiverTenant(String receiver, String tenant) {
+        if (!tenant.isEmpty()) {
+            try {
+                TenantId.parse(tenant);
+            } catch (IllegalArgumentException e) {
+                error(receiver + ".tenant", e.getMessage());
+            }
+        } else if (distributes()
+                && (values.bool("multitenancy_enabled") || values.bool("auth_enabled"))) {
+            warn(receiver, "stays off: its messages cannot name a tenant, so set its key tenant");
         }
     }
 

@@ -12,7 +12,7 @@ import java.util.Map;
  * <ul>
  *   <li>Without a file, the API listens on localhost only, and the one tenant may send as much as
  *       the machine takes: memory budgets protect the process, limits protect tenants from each
- *       other. Span metrics and service graphs are made, so that a Prometheus server is all that
+ *       other. Long attributes and large traces stay whole. Span metrics and service graphs are made, so that a Prometheus server is all that
  *       Grafana needs besides.
  *   <li>Where nobody names a storage backend, everything is kept in files below {@code
  *       ./tempo-data}; where one is named, paths default to the reference's, below {@code
@@ -37,6 +37,12 @@ public final class Profile {
     /** Bytes a second that no machine takes. */
     private static final long UNLIMITED_RATE = 10_000_000_000L;
 
+    /** 100,000 spans of 2.5 kB. */
+    private static final long LARGE_TRACE_BYTES = 250_000_000;
+
+    /** A prompt that fills the context of a language model. */
+    private static final long LARGE_ATTRIBUTE_BYTES = 4_000_000;
+
     private final Section values;
     private final Section defaults;
 
@@ -56,6 +62,8 @@ public final class Profile {
             set("overrides.defaults.ingestion.rate_limit_bytes", UNLIMITED_RATE);
             set("overrides.defaults.ingestion.burst_size_bytes", UNLIMITED_RATE);
             set("overrides.defaults.ingestion.max_traces_per_user", 0L);
+            set("overrides.defaults.global.max_bytes_per_trace", LARGE_TRACE_BYTES);
+            set("distributor.max_attribute_bytes", LARGE_ATTRIBUTE_BYTES);
             set(
                     "overrides.defaults.metrics_generator.processors",
                     List.of("service-graphs", "span-metrics"));

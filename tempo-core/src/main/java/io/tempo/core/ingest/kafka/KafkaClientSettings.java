@@ -1,6 +1,8 @@
 package io.tempo.core.ingest.kafka;
 
+import io.tempo.core.config.ClientTlsConfig;
 import io.tempo.core.config.IngestConfig;
+import io.tempo.core.config.schema.Secret;
 
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.MetadataRecoveryStrategy;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What all clients of the span log have in common: how they reach the brokers and who they are. The
@@ -36,17 +39,29 @@ public final class KafkaClientSettings {
             throw new IllegalArgumentException(
                     "ingest.kafka.address is empty, expected brokers as host:port");
         }
+        Map<String, Object> settings =
+                connection(kafka.address(), kafka.clientId(), kafka.dialTimeout());
+        secure(
+                settings,
+                sasl(kafka.saslMechanism(), kafka.saslUsername(), kafka.saslPassword()),
+                kafka.tlsEnabled() ? Optional.of(kafka.tls()) : Optional.empty());
+        return settings;
+    }
+
+    /** Settings of a client of any brokers, without TLS and login; to be added to. */
+    public static Map<String, Object> connection(
+            List<String> brokers, String clientId, Duration dialTimeout) {
         Map<String, Object> settings = new HashMap<>();
-        settings.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, kafka.address());
-        if (!kafka.clientId().isEmpty()) {
-            settings.put(CommonClientConfigs.CLIENT_ID_CONFIG, kafka.clientId());
+        settings.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, brokers);
+        if (!clientId.isEmpty()) {
+            settings.put(CommonClientConfigs.CLIENT_ID_CONFIG, clientId);
         }
         settings.put(
                 CommonClientConfigs.SOCKET_CONNECTION_SETUP_TIMEOUT_MS_CONFIG,
-                atLeast(kafka.dialTimeout(), 100));
+                atLeast(dialTimeout, 100));
         settings.put(
                 CommonClientConfigs.SOCKET_CONNECTION_SETUP_TIMEOUT_MAX_MS_CONFIG,
-                2 * atLeast(kafka.dialTimeout(), 100));
+                2 * atLeast(dialTimeout, 100));
         settings.put(CommonClientConfigs.RECONNECT_BACKOFF_MS_CONFIG, 100L);
         settings.put(CommonClientConfigs.RECONNECT_BACKOFF_MAX_MS_CONFIG, 1_000L);
         settings.put(CommonClientConfigs.RETRY_BACKOFF_MS_CONFIG, 100L);
@@ -54,17 +69,27 @@ public final class KafkaClientSettings {
         settings.put(CommonClientConfigs.METADATA_MAX_AGE_CONFIG, 10_000L);
         settings.put(CommonClientConfigs.METRIC_REPORTER_CLASSES_CONFIG, List.of());
         settings.put(CommonClientConfigs.ENABLE_METRICS_PUSH_CONFIG, false);
-        boolean sasl = sasl(kafka, settings);
-        if (kafka.tlsEnabled()) {
+        return settings;
+    }
+
+    /**
+     * Adds TLS and a login to settings.
+     *
+     * @param sasl from {@link #sasl}
+     * @throws IllegalArgumentException naming a file of {@code tls} that cannot be used
+     */
+    public static void secure(
+            Map<String, Object> settings, Map<String, Object> sasl, Optional<ClientTlsConfig> tls) {
+        settings.putAll(sasl);
+        if (tls.isPresent()) {
             // Told now, and not by each attempt to connect.
-            KafkaTlsEngineFactory.context(kafka.tls());
+            KafkaTlsEngineFactory.context(tls.get());
             settings.put(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG, KafkaTlsEngineFactory.class);
-            settings.put(KafkaTlsEngineFactory.TLS_CONFIG, kafka.tls());
+            settings.put(KafkaTlsEngineFactory.TLS_CONFIG, tls.get());
         }
         settings.put(
                 CommonClientConfigs.SECURITY_PROTOCOL_CONFIG,
-                (sasl ? "SASL_" : "") + (kafka.tlsEnabled() ? "SSL" : "PLAINTEXT"));
-        return settings;
+                (sasl.isEmpty() ? "" : "SASL_") + (tls.isPresent() ? "SSL" : "PLAINTEXT"));
     }
 
     /**
@@ -117,9 +142,13 @@ public final class KafkaClientSettings {
                 CooperativeStickyAssignor.class.getName());
     }
 
-    private static boolean sasl(IngestConfig.Kafka kafka, Map<String, Object> settings) {
-        boolean credentials = !kafka.saslUsername().isEmpty() || kafka.saslPassword().isSet();
-        String mechanism = kafka.saslMechanism();
+    /**
+     * The settings of a login; empty if there are no credentials.
+     *
+     * @throws IllegalArgumentException if the mechanism is not supported, or a credential is missing
+     */
+    public static Map<String, Object> sasl(String mechanism, String username, Secret password) {
+        boolean credentials = !username.isEmpty() || password.isSet();
         String module =
                 switch (mechanism) {
                     case "", "PLAIN" -> "org.apache.kafka.common.security.plain.PlainLoginModule";
@@ -134,23 +163,20 @@ public final class KafkaClientSettings {
                 };
         boolean plain = mechanism.isEmpty() || mechanism.equals("PLAIN");
         if (!credentials && plain) {
-            return false;
+            return Map.of();
         }
-        if (kafka.saslUsername().isEmpty() || !kafka.saslPassword().isSet()) {
+        if (username.isEmpty() || !password.isSet()) {
             throw new IllegalArgumentException(
                     "ingest.kafka.sasl_mechanism "
                             + mechanism
                             + " needs both sasl_username and sasl_password");
         }
-        settings.put(SaslConfigs.SASL_MECHANISM, plain ? "PLAIN" : mechanism);
-        settings.put(
+        return Map.of(
+                SaslConfigs.SASL_MECHANISM,
+                plain ? "PLAIN" : mechanism,
                 SaslConfigs.SASL_JAAS_CONFIG,
                 "%s required username=%s password=%s;"
-                        .formatted(
-                                module,
-                                quoted(kafka.saslUsername()),
-                                quoted(kafka.saslPassword().value())));
-        return true;
+                        .formatted(module, quoted(username), quoted(password.value())));
     }
 
     /** A text as JAAS reads it between quotes, with the escapes of {@code StreamTokenizer}. */

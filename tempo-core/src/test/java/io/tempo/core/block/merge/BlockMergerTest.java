@@ -59,7 +59,7 @@ class BlockMergerTest {
     }
 
     @Test
-    void ofTwoSpansWithOneIdThatOfTheFirstBlockStays() throws IOException {
+    void differentSpansWithOneIdStayInTheOrderOfTheirBlocks() throws IOException {
         BlockReader first = block(Traces.columns(span(2, "first")));
         // Its other trace comes before, so its rows are the first that are needed.
         BlockReader second = block(Traces.columns(span(1, "other"), span(2, "second")));
@@ -67,8 +67,9 @@ class BlockMergerTest {
         Merged merged = merge(List.of(first, second), null);
 
         SpanColumns trace = BlockReader.open(merged.meta(), output).findTrace(new TraceId(0, 2));
-        assertThat(trace.spanCount).isEqualTo(1);
+        assertThat(trace.spanCount).isEqualTo(2);
         assertThat(trace.strings.text(trace.spanName[0])).isEqualTo("first");
+        assertThat(trace.strings.text(trace.spanName[1])).isEqualTo("second");
     }
 
     /** A request with one span, which has the trace's number as its id. */

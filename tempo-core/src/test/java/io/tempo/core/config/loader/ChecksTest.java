@@ -193,10 +193,6 @@ class ChecksTest {
                 .containsExactly(
                         "tempo.yaml:3:50: distributor.receivers.otlp.protocols.grpc.auth is not"
                                 + " supported and has no effect",
-                        "tempo.yaml:5:5: distributor.receivers.jaeger is not supported and has no"
-                                + " effect",
-                        "tempo.yaml:4:5: distributor.receivers.zipkin is not supported and has no"
-                                + " effect",
                         "tempo.yaml:7:14: memberlist.join_members is not supported and has no"
                                 + " effect",
                         "tempo.yaml:9:3: cache.caches is not supported and has no effect");

@@ -96,7 +96,7 @@ class CommandLineTest {
                         .config()
                         .distributor()
                         .receivers();
-        assertThat(receivers.otlpHttp().orElseThrow().endpoint()).isEqualTo(":1");
+        assertThat(receivers.otlpHttp().orElseThrow().server().endpoint()).isEqualTo(":1");
         assertThat(receivers.otlpGrpc().orElseThrow().endpoint()).isEqualTo("localhost:4317");
     }
 

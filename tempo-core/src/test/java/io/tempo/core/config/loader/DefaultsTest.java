@@ -151,7 +151,7 @@ class DefaultsTest {
         assertThat(config.liveStore().wal().path()).hasToString("./tempo-data/live-store/traces");
         assertThat(config.distributor().receivers().otlpGrpc().orElseThrow().endpoint())
                 .isEqualTo("localhost:4317");
-        assertThat(config.distributor().receivers().otlpHttp().orElseThrow().endpoint())
+        assertThat(config.distributor().receivers().otlpHttp().orElseThrow().server().endpoint())
                 .isEqualTo("localhost:4318");
         assertThat(config.overrides().defaults().ingestion().rateLimitBytes())
                 .isEqualTo(10_000_000_000L);
@@ -192,7 +192,7 @@ class DefaultsTest {
                         """);
         assertThat(config.liveStore().wal().path()).hasToString("/w");
         assertThat(config.distributor().receivers().otlpGrpc()).isEmpty();
-        assertThat(config.distributor().receivers().otlpHttp().orElseThrow().endpoint())
+        assertThat(config.distributor().receivers().otlpHttp().orElseThrow().server().endpoint())
                 .isEqualTo("localhost:4318");
     }
 }

@@ -58,9 +58,17 @@ class DocumentationTest {
         return machine ? "<hostname>" : Rendering.defaultOf(leaf);
     }
 
-    /** What a filter policy may have is listed once, wherever there are filter policies. */
+    /** Keys that several receivers or filter policies share are listed once. */
     private static String listed(String path) {
-        return path.replaceFirst(
+        String shared =
+                path.replaceFirst("jaeger\\.protocols\\.grpc\\.(?!endpoint)", "otlp.protocols.grpc.")
+                        .replaceFirst(
+                                "(zipkin|jaeger\\.protocols\\.thrift_http)\\.(?!endpoint|parse)",
+                                "otlp.protocols.http.")
+                        .replaceFirst("thrift_binary\\.(?!endpoint)", "thrift_compact.")
+                        .replace("kafka.auth.tls.", "kafka.tls.")
+                        .replace("kafka.auth.plain_text.", "kafka.auth.sasl.");
+        return shared.replaceFirst(
                 ".*(filter_policies\\[])\\.(include|include_any|exclude)\\.", "$1.include.");
     }
 

@@ -210,6 +210,7 @@ class ExpandedValuesTest {
                 .receivers()
                 .otlpHttp()
                 .orElseThrow()
+                .server()
                 .cors()
                 .orElseThrow()
                 .allowedOrigins();

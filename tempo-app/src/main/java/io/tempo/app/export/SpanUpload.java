@@ -1,0 +1,103 @@
+package io.tempo.app.export;
+
+import io.opentelemetry.proto.collector.trace.v1.ExportTracePartialSuccess;
+import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceResponse;
+import io.tempo.app.client.TempoApi;
+import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.otlp.SpanBatch;
+import io.tempo.distributor.format.TraceFile;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+
+/** Sends the spans of one file to an OTLP/HTTP receiver, in requests of about a megabyte. */
+final class SpanUpload implements TraceFile.Output {
+
+    private static final int REQUEST_BYTES = 1 << 20;
+
+    /** The server did not take a request. */
+    static final class ServerFailure extends IOException {
+
+        private static final long serialVersionUID = 1L;
+
+        ServerFailure(String message, Throwable cause) {
+            super(message, cause);
+        }
+    }
+
+    private final TempoApi receiver;
+
+    /** Encoded requests one after the other are one request. */
+    private final ByteArrayOutputStream request = new ByteArrayOutputStream();
+
+    private int pending;
+    private long stored;
+    private long refused;
+    private String reason = "";
+    private TraceId firstTrace;
+
+    SpanUpload(TempoApi receiver) {
+        this.receiver = receiver;
+    }
+
+    @Override
+    public void accept(SpanBatch spans) throws ServerFailure {
+        spans.rejections().forEach(invalid -> refuse(invalid.spans(), invalid.example()));
+        for (int from = 0, to = 0; from < spans.spanCount(); from = to) {
+            firstTrace = firstTrace == null ? spans.traceId(from) : firstTrace;
+            long bytes = request.size();
+            while (to < spans.spanCount() && bytes < REQUEST_BYTES) {
+                bytes += spans.spanLength(to++);
+            }
+            request.writeBytes(spans.encode(from, to));
+            pending += to - from;
+            if (request.size() >= REQUEST_BYTES) {
+                flush();
+            }
+        }
+    }
+
+    /** Sends the spans that wait. */
+    void flush() throws ServerFailure {
+        if (pending == 0) {
+            return;
+        }
+        ExportTracePartialSuccess result;
+        try {
+            byte[] answer = receiver.export(request.toByteArray());
+            result = ExportTraceServiceResponse.parseFrom(answer).getPartialSuccess();
+        } catch (CommandFailedException e) {
+            throw new ServerFailure(e.getMessage(), e);
+        } catch (IOException e) {
+            throw new ServerFailure("the answer is not OTLP: check --endpoint", e);
+        }
+        stored += pending - result.getRejectedSpans();
+        refuse(result.getRejectedSpans(), result.getErrorMessage());
+        pending = 0;
+        request.reset();
+    }
+
+    private void refuse(long spans, String why) {
+        reason = refused == 0 ? why : reason;
+        refused += spans;
+    }
+
+    long stored() {
+        return stored;
+    }
+
+    long refused() {
+        return refused;
+    }
+
+    /** Why the first of the refused spans were refused. */
+    String reason() {
+        return reason;
+    }
+
+    /** Null if the file had no valid span. */
+    TraceId firstTrace() {
+        return firstTrace;
+    }
+}

@@ -1,0 +1,59 @@
+package io.tempo.distributor;
+
+import io.tempo.core.model.TenantId;
+import io.tempo.core.server.RequestException;
+import io.tempo.distributor.format.OtlpAssembler;
+
+/** One format on one transport, connected to the distributor. Thread-safe. */
+final class Inlet {
+
+    private static final Warnings WARNINGS = new Warnings(Receivers.class);
+
+    private final Distributor distributor;
+    private final String receiver;
+    private final Transport transport;
+    private final WireFormat format;
+
+    /**
+     * @param transport its label in metrics
+     */
+    Inlet(Distributor distributor, Receiver receiver, String transport, WireFormat format) {
+        this.distributor = distributor;
+        this.receiver = receiver.name();
+        this.transport = distributor.transport(receiver.family(), transport);
+        this.format = format;
+    }
+
+    WireFormat format() {
+        return format;
+    }
+
+    /**
+     * Converts a message and stores its spans.
+     *
+     * @param body uncompressed, in its first {@code length} bytes
+     * @throws RequestException as {@link WireFormat#toOtlp} and {@link Distributor#ingest}
+     */
+    Receipt ingest(TenantId tenant, byte[] body, int length, OtlpAssembler.Memory memory)
+            throws RequestException {
+        WireFormat.OtlpRequest request;
+        try {
+            request = format.toOtlp(body, length, memory);
+        } catch (RequestException e) {
+            refused(e.getMessage());
+            throw e;
+        }
+        return store(tenant, request);
+    }
+
+    /** Stores the spans of a converted message. */
+    Receipt store(TenantId tenant, WireFormat.OtlpRequest request) throws RequestException {
+        return distributor.ingest(tenant, request.bytes(), request.length(), transport);
+    }
+
+    /** Counts and logs a message that is refused before its spans can be counted. */
+    void refused(String reason) {
+        transport.refusedMessages().increment();
+        WARNINGS.warn(this, "receiver {} refused a message: {}", receiver, reason);
+    }
+}

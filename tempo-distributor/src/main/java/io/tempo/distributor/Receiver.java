@@ -1,0 +1,173 @@
+package io.tempo.distributor;
+
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.RequestHeaders;
+
+import io.tempo.core.config.KafkaReceiverConfig;
+import io.tempo.core.config.ReceiversConfig;
+import io.tempo.distributor.format.JaegerProtobuf;
+import io.tempo.distributor.format.JaegerThrift;
+import io.tempo.distributor.format.SpanDecoder;
+import io.tempo.distributor.format.ZipkinJson;
+import io.tempo.distributor.format.ZipkinProtobuf;
+import io.tempo.distributor.format.ZipkinThrift;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** A configured receiver: where it listens, and which formats it takes. */
+sealed interface Receiver {
+
+    /** Its key below {@code distributor.receivers}. */
+    String name();
+
+    default String key() {
+        return "distributor.receivers." + name();
+    }
+
+    /** The first part of the name, which metrics have as a label. */
+    default String family() {
+        return name().replaceFirst("\\..*", "");
+    }
+
+    /**
+     * A format of an HTTP receiver.
+     *
+     * @param transport its label in metrics
+     * @param mediaType the {@code Content-Type} that selects it; null for any
+     * @param path selects it by the request's path
+     */
+    record HttpFormat(String transport, String mediaType, Predicate<String> path, WireFormat wire) {
+
+        HttpFormat(String transport, String mediaType, WireFormat wire) {
+            this(transport, mediaType, path -> true, wire);
+        }
+
+        boolean matches(RequestHeaders request) {
+            MediaType type = request.contentType();
+            return path.test(request.path())
+                    && (mediaType == null
+                            || (type != null
+                                    && mediaType.equals(type.type() + "/" + type.subtype())));
+        }
+    }
+
+    /**
+     * An HTTP server with one route.
+     *
+     * @param route a path pattern of Armeria
+     * @param formats the first one that matches a request is used
+     */
+    record Http(String name, ReceiversConfig.Http server, String route, List<HttpFormat> formats)
+            implements Receiver {}
+
+    record Grpc(String name, ReceiversConfig.Grpc server, String method, WireFormat wire)
+            implements Receiver {}
+
+    record Udp(String name, ReceiversConfig.Udp socket, String transport, WireFormat wire)
+            implements Receiver {}
+
+    record Kafka(String name, KafkaReceiverConfig consumer, WireFormat wire) implements Receiver {}
+
+    /** The receivers of a configuration. */
+    static List<Receiver> all(ReceiversConfig config) {
+        List<Receiver> all = new ArrayList<>();
+        config.otlpHttp().map(Receiver::otlpHttp).ifPresent(all::add);
+        config.otlpGrpc().map(Receiver::otlpGrpc).ifPresent(all::add);
+        config.zipkin().map(Receiver::zipkin).ifPresent(all::add);
+        config.jaeger().ifPresent(jaeger -> addJaeger(jaeger.protocols(), all));
+        config.kafka().map(Receiver::kafka).ifPresent(all::add);
+        return all;
+    }
+
+    private static Receiver otlpHttp(ReceiversConfig.OtlpHttp http) {
+        return new Http(
+                "otlp.protocols.http",
+                http.server(),
+                "exact:" + http.path(),
+                List.of(
+                        new HttpFormat("http", "application/x-protobuf", new OtlpProtobufFormat()),
+                        new HttpFormat("http", "application/json", new OtlpJsonFormat())));
+    }
+
+    private static Receiver otlpGrpc(ReceiversConfig.Grpc grpc) {
+        return new Grpc(
+                "otlp.protocols.grpc",
+                grpc,
+                "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
+                new OtlpProtobufFormat());
+    }
+
+    /** Exporters are often given only a host and a port, so every path is taken. */
+    private static Receiver zipkin(ReceiversConfig.Zipkin zipkin) {
+        boolean parse = zipkin.parseStringTags();
+        Predicate<String> v1 = path -> path.contains("api/v1/spans");
+        return new Http(
+                "zipkin",
+                zipkin.server(),
+                "prefix:/",
+                List.of(
+                        new HttpFormat(
+                                "http_v1_thrift", "application/x-thrift", http(new ZipkinThrift())),
+                        new HttpFormat("http_v1_json", null, v1, http(new ZipkinJson(true, parse))),
+                        new HttpFormat(
+                                "http_v2_proto",
+                                "application/x-protobuf",
+                                http(new ZipkinProtobuf(parse))),
+                        new HttpFormat("http_v2_json", null, http(new ZipkinJson(false, parse)))));
+    }
+
+    private static void addJaeger(ReceiversConfig.JaegerProtocols jaeger, List<Receiver> all) {
+        String prefix = "jaeger.protocols.";
+        WireFormat request = new ConvertedFormat(JaegerProtobuf.REQUEST, false);
+        String method = "/jaeger.api_v2.CollectorService/PostSpans";
+        jaeger.grpc().ifPresent(grpc -> all.add(new Grpc(prefix + "grpc", grpc, method, request)));
+        List<HttpFormat> batch =
+                List.of("application/x-thrift", "application/vnd.apache.thrift.binary").stream()
+                        .map(
+                                type ->
+                                        new HttpFormat(
+                                                "collector_http", type, http(JaegerThrift.BATCH)))
+                        .toList();
+        jaeger.thriftHttp()
+                .ifPresent(
+                        http ->
+                                all.add(
+                                        new Http(
+                                                prefix + "thrift_http",
+                                                http,
+                                                "/api/traces",
+                                                batch)));
+        jaeger.thriftCompact()
+                .ifPresent(
+                        udp -> all.add(udp("thrift_compact", udp, JaegerThrift.COMPACT_DATAGRAM)));
+        jaeger.thriftBinary()
+                .ifPresent(udp -> all.add(udp("thrift_binary", udp, JaegerThrift.BINARY_DATAGRAM)));
+    }
+
+    private static Receiver udp(String protocol, ReceiversConfig.Udp udp, SpanDecoder decoder) {
+        return new Udp(
+                "jaeger.protocols." + protocol,
+                udp,
+                "udp_" + protocol,
+                new ConvertedFormat(decoder, false));
+    }
+
+    private static WireFormat http(SpanDecoder decoder) {
+        return new ConvertedFormat(decoder, true);
+    }
+
+    private static Receiver kafka(KafkaReceiverConfig kafka) {
+        WireFormat wire =
+                switch (kafka.effectiveEncoding()) {
+                    case "otlp_json" -> new OtlpJsonFormat();
+                    case "jaeger_proto" -> new ConvertedFormat(JaegerProtobuf.SPAN, false);
+                    case "zipkin_proto" -> new ConvertedFormat(new ZipkinProtobuf(false), false);
+                    case "zipkin_json" -> new ConvertedFormat(new ZipkinJson(false, false), false);
+                    case "zipkin_thrift" -> new ConvertedFormat(new ZipkinThrift(), false);
+                    default -> new OtlpProtobufFormat();
+                };
+        return new Kafka("kafka", kafka, wire);
+    }
+}

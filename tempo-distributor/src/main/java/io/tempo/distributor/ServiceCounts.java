@@ -1,0 +1,160 @@
+package io.tempo.distributor;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.base.Ascii;
+
+import io.tempo.core.ingest.PushResult;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.SpanBatch;
+
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Counts received and refused spans, and truncated attributes, since the start of the process: in
+ * total, and for up to {@value #MAX_SERVICES} services. Beyond that number, the services that send
+ * least often are forgotten. Thread-safe.
+ *
+ * <p>Cost: one look-up per resource of a request.
+ */
+final class ServiceCounts {
+
+    static final int MAX_SERVICES = 1000;
+
+    private static final int MAX_NAME_LENGTH = 200;
+
+    private record Service(String tenant, String name) {}
+
+    private record Refusal(long millis, String message) {}
+
+    private static final class Counts {
+        final LongAdder received = new LongAdder();
+        final LongAdder refused = new LongAdder();
+        final LongAdder truncated = new LongAdder();
+        volatile long lastSeenMillis;
+        volatile Refusal lastRefusal;
+
+        void writeTo(ObjectNode json) {
+            json.put("receivedSpans", received.sum())
+                    .put("refusedSpans", refused.sum())
+                    .put("truncatedAttributes", truncated.sum());
+            if (lastSeenMillis != 0) {
+                json.put("lastSeen", Instant.ofEpochMilli(lastSeenMillis).toString());
+            }
+            Refusal refusal = lastRefusal;
+            if (refusal != null) {
+                json.put("lastRefused", Instant.ofEpochMilli(refusal.millis).toString())
+                        .put("lastRefusal", refusal.message);
+            }
+        }
+    }
+
+    private final Instant since = Instant.ofEpochMilli(System.currentTimeMillis());
+    private final Counts total = new Counts();
+    private final Cache<Service, Counts> services =
+            Caffeine.newBuilder().maximumSize(MAX_SERVICES).executor(Runnable::run).build();
+
+    /** Counts the spans of a request, valid or not; the result counts what becomes of them. */
+    Request received(TenantId tenant, SpanBatch batch) {
+        return new Request(tenant, batch);
+    }
+
+    /** The counts of the services in one request, by the index of their resource. */
+    final class Request {
+
+        private final SpanBatch batch;
+        private final long nowMillis = System.currentTimeMillis();
+        private final int[] spans;
+        private final String[] names;
+        private final Counts[] counts;
+
+        private Request(TenantId tenant, SpanBatch batch) {
+            this.batch = batch;
+            spans = new int[batch.resourceCount()];
+            names = new String[spans.length];
+            counts = new Counts[spans.length];
+            for (int s = 0; s < batch.spanCount(); s++) {
+                spans[batch.spanResource(s)]++;
+            }
+            for (int r = 0; r < spans.length; r++) {
+                spans[r] += batch.rejectedSpans(r);
+                if (spans[r] == 0) {
+                    continue;
+                }
+                names[r] = Ascii.truncate(batch.serviceName(r), MAX_NAME_LENGTH, "…");
+                counts[r] = services.get(new Service(tenant.value(), names[r]), s -> new Counts());
+                counts[r].received.add(spans[r]);
+                counts[r].lastSeenMillis = nowMillis;
+            }
+            total.received.add(batch.spanCount() + (long) batch.rejectedSpans());
+            total.lastSeenMillis = nowMillis;
+        }
+
+        String service(int resource) {
+            return names[resource] == null ? "" : names[resource];
+        }
+
+        void truncated(int resource) {
+            total.truncated.increment();
+            if (counts[resource] != null) {
+                counts[resource].truncated.increment();
+            }
+        }
+
+        void refusedAll(String message) {
+            for (int r = 0; r < spans.length; r++) {
+                refuse(counts[r], spans[r], message);
+                refuse(total, spans[r], message);
+            }
+        }
+
+        void refusedInvalid(String message) {
+            for (int r = 0; r < spans.length; r++) {
+                refuse(counts[r], batch.rejectedSpans(r), message);
+            }
+            refuse(total, batch.rejectedSpans(), message);
+        }
+
+        /** Spans that the sink does not name count for the first service of the request. */
+        void refused(PushResult.Refusal refusal) {
+            String message = refusal.message();
+            refusal.indexes().stream()
+                    .forEach(s -> refuse(counts[batch.spanResource(s)], 1, message));
+            int unnamed = refusal.spans() - refusal.indexes().cardinality();
+            refuse(counts[batch.spanResource(0)], unnamed, message);
+            refuse(total, refusal.spans(), message);
+        }
+
+        private void refuse(Counts of, int refused, String message) {
+            if (refused > 0) {
+                of.refused.add(refused);
+                of.lastRefusal = new Refusal(nowMillis, message);
+            }
+        }
+    }
+
+    JsonNode toJson() {
+        ObjectNode json = JsonNodeFactory.instance.objectNode().put("since", since.toString());
+        total.writeTo(json);
+        ArrayNode list = json.putArray("services");
+        services.asMap().entrySet().stream()
+                .sorted(
+                        Map.Entry.comparingByKey(
+                                Comparator.comparing(Service::tenant).thenComparing(Service::name)))
+                .forEach(
+                        entry ->
+                                entry.getValue()
+                                        .writeTo(
+                                                list.addObject()
+                                                        .put("tenant", entry.getKey().tenant)
+                                                        .put("service", entry.getKey().name)));
+        return json;
+    }
+}

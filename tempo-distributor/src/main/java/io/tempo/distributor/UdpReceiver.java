@@ -1,0 +1,148 @@
+package io.tempo.distributor;
+
+import io.tempo.core.config.ReceiversConfig;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.server.ListenAddress;
+import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.server.RequestException;
+import io.tempo.distributor.format.OtlpAssembler;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.UnresolvedAddressException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Receives one message per datagram. One thread empties the socket into a bounded queue, and
+ * workers store the spans. UDP cannot refuse or delay a sender, so datagrams that cannot be stored
+ * are dropped, counted and logged.
+ */
+final class UdpReceiver implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(UdpReceiver.class);
+
+    private static final int LARGEST_DATAGRAM = 1 << 16;
+
+    private final ReceiversConfig.Udp config;
+    private final TenantId tenant;
+    private final Inlet inlet;
+    private final MemoryBudget budget;
+    private final DatagramChannel channel;
+    private final ExecutorService workers;
+    private final Thread reader;
+
+    /**
+     * Starts to listen.
+     *
+     * @throws IOException naming an address that cannot be used
+     */
+    UdpReceiver(ReceiversConfig.Udp config, TenantId tenant, Inlet inlet, MemoryBudget budget)
+            throws IOException {
+        this.config = config;
+        this.tenant = tenant;
+        this.inlet = inlet;
+        this.budget = budget;
+        channel = bind(config);
+        workers =
+                new ThreadPoolExecutor(
+                        config.workers(),
+                        config.workers(),
+                        0,
+                        TimeUnit.SECONDS,
+                        new LinkedBlockingQueue<>(config.queueSize()),
+                        Thread.ofVirtual().name("udp-worker-", 0).factory());
+        reader = Thread.ofPlatform().name("udp-" + port()).daemon().start(this::read);
+    }
+
+    private static DatagramChannel bind(ReceiversConfig.Udp config) throws IOException {
+        DatagramChannel channel = DatagramChannel.open();
+        try {
+            if (config.socketBufferSize() > 0) {
+                channel.setOption(StandardSocketOptions.SO_RCVBUF, config.socketBufferSize());
+            }
+            return channel.bind(ListenAddress.of(config.endpoint()));
+        } catch (IOException | UnresolvedAddressException e) {
+            channel.close();
+            throw new IOException(
+                    "cannot listen at %s (UDP): %s"
+                            .formatted(
+                                    config.endpoint(),
+                                    e instanceof IOException ? e.getMessage() : "unknown host"),
+                    e);
+        }
+    }
+
+    int port() throws IOException {
+        return ((InetSocketAddress) channel.getLocalAddress()).getPort();
+    }
+
+    private void read() {
+        ByteBuffer buffer = ByteBuffer.allocateDirect(LARGEST_DATAGRAM);
+        while (true) {
+            try {
+                channel.receive(buffer.clear());
+                enqueue(buffer.flip());
+            } catch (ClosedChannelException closed) {
+                return;
+            } catch (IOException e) {
+                inlet.refused("receiving a datagram failed: " + e.getMessage());
+            }
+        }
+    }
+
+    private void enqueue(ByteBuffer datagram) {
+        int length = datagram.remaining();
+        if (length > config.maxPacketSize()) {
+            inlet.refused("a datagram of " + length + " bytes exceeds max_packet_size");
+            return;
+        }
+        if (!budget.tryAcquire(length)) {
+            inlet.refused("the memory for request bodies is used up");
+            return;
+        }
+        byte[] message = new byte[length];
+        datagram.get(message);
+        try {
+            workers.execute(() -> store(message));
+        } catch (RejectedExecutionException full) {
+            budget.release(length);
+            inlet.refused("the queue of datagrams is full; raise queue_size or workers");
+        }
+    }
+
+    private void store(byte[] message) {
+        try {
+            // The size of a datagram bounds its conversion.
+            inlet.ingest(tenant, message, message.length, OtlpAssembler.Memory.UNLIMITED);
+        } catch (RequestException counted) {
+            // Already counted and logged; there is no way to answer.
+        } catch (RuntimeException e) {
+            log.error("storing a datagram failed", e);
+        } finally {
+            budget.release(message.length);
+        }
+    }
+
+    /** Stops listening, and stores the datagrams that are queued. */
+    @Override
+    public void close() throws IOException {
+        channel.close();
+        try {
+            reader.join();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        workers.close();
+    }
+}

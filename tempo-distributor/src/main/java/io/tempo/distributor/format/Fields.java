@@ -1,0 +1,64 @@
+package io.tempo.distributor.format;
+
+import io.grpc.Status;
+import io.tempo.core.server.RequestException;
+
+import java.util.concurrent.TimeUnit;
+
+/** The common part of the readers of Thrift, protobuf and JSON: errors, and the size of a span. */
+abstract sealed class Fields permits ThriftFields, ProtobufFields, JsonFields {
+
+    /**
+     * A span is held as objects until it is complete, and an empty field of two bytes becomes an
+     * object of a hundred. This bounds that memory, far above the limits of any SDK.
+     */
+    static final int MAX_SPAN_FIELDS = 500_000;
+
+    private static final long MAX_MICROS = Long.MAX_VALUE / 1000;
+
+    private final String format;
+    private int spanFields;
+
+    /**
+     * @param format its name in errors
+     */
+    Fields(String format) {
+        this.format = format;
+    }
+
+    /** Where the reader is, for errors: {@code byte 12 (Span, field 3)}. */
+    abstract String place();
+
+    /** The refusal of the message, because of the field that is being read. */
+    final RequestException malformed(String reason) {
+        return malformed(place(), reason);
+    }
+
+    final RequestException malformed(String place, String reason) {
+        return new RequestException(
+                Status.Code.INVALID_ARGUMENT,
+                "malformed " + format + " at " + place + ": " + reason);
+    }
+
+    /** Starts counting fields anew. */
+    final void beginSpan() {
+        spanFields = 0;
+    }
+
+    /** Counts a field; false if the span now has too many. */
+    final boolean countField() {
+        return ++spanFields <= MAX_SPAN_FIELDS;
+    }
+
+    final RequestException tooManyFields() {
+        return malformed("a span has more than " + MAX_SPAN_FIELDS + " fields");
+    }
+
+    /** Converts a time or duration from microseconds. */
+    final long nanos(long micros) throws RequestException {
+        if (micros > MAX_MICROS || micros < -MAX_MICROS) {
+            throw malformed("expected microseconds, got " + micros + ", which is out of range");
+        }
+        return TimeUnit.MICROSECONDS.toNanos(micros);
+    }
+}

@@ -1,0 +1,123 @@
+package io.tempo.distributor.format;
+
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.protobuf.ByteString;
+
+import io.opentelemetry.proto.common.v1.AnyValue;
+import io.tempo.core.server.RequestException;
+
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * One trace as Jaeger's UI saves it: {@code spans}, which name their process by id, and {@code
+ * processes}, in either order. Not thread-safe.
+ */
+final class JaegerJson {
+
+    private final JsonFields in;
+    private final OtlpAssembler out;
+    private final Map<String, OtlpAssembler.Group> processes = new HashMap<>();
+
+    JaegerJson(JsonFields in, OtlpAssembler out) {
+        this.in = in;
+        this.out = out;
+    }
+
+    /** Reads the value of {@code spans}, which begins at the current token. */
+    void spans() throws IOException, RequestException {
+        in.expect(JsonToken.START_ARRAY, "a list of spans");
+        while (in.next() != JsonToken.END_ARRAY) {
+            JsonNode span = in.tree("a span");
+            JsonNode own = in.object(span, "process");
+            span(span)
+                    .addTo(
+                            own.isObject()
+                                    ? out.group(resource(own))
+                                    : process(in.text(span, "processID")));
+        }
+    }
+
+    /** Reads the value of {@code processes}, which begins at the current token. */
+    void processes() throws IOException, RequestException {
+        in.expect(JsonToken.START_OBJECT, "processes by id");
+        while (in.next() != JsonToken.END_OBJECT) {
+            String id = in.parser().currentName();
+            in.next();
+            process(id).resource(resource(in.tree("a process")));
+        }
+    }
+
+    private OtlpAssembler.Group process(String id) throws RequestException {
+        OtlpAssembler.Group group = processes.get(id);
+        if (group == null) {
+            group = out.group();
+            processes.put(id, group);
+        }
+        return group;
+    }
+
+    private Tags resource(JsonNode process) throws RequestException {
+        return JaegerSpan.resource(
+                in.text(process, "serviceName"), tags(process, "tags", new Tags()));
+    }
+
+    private JaegerSpan span(JsonNode json) throws RequestException {
+        if (!json.has("spanID")) {
+            throw in.malformed("expected a span of Jaeger, with traceID and spanID");
+        }
+        JaegerSpan jaeger = new JaegerSpan();
+        jaeger.span
+                .setTraceId(in.id(json, "traceID", Ids.TRACE_BYTES))
+                .setSpanId(in.id(json, "spanID", Ids.SPAN_BYTES))
+                .setParentSpanId(in.id(json, "parentSpanID", Ids.SPAN_BYTES))
+                .setName(in.text(json, "operationName"));
+        jaeger.times(in.nanos(in.number(json, "startTime")), in.nanos(in.number(json, "duration")));
+        for (JsonNode reference : in.objects(json, "references")) {
+            jaeger.references.add(
+                    new JaegerSpan.Reference(
+                            in.id(reference, "traceID", Ids.TRACE_BYTES),
+                            in.id(reference, "spanID", Ids.SPAN_BYTES),
+                            !in.text(reference, "refType").equals("FOLLOWS_FROM")));
+        }
+        tags(json, "tags", jaeger.tags);
+        for (JsonNode log : in.objects(json, "logs")) {
+            jaeger.log(in.nanos(in.number(log, "timestamp")), tags(log, "fields", new Tags()));
+        }
+        return jaeger;
+    }
+
+    private Tags tags(JsonNode owner, String name, Tags tags) throws RequestException {
+        for (JsonNode tag : in.objects(owner, name)) {
+            tags.put(in.text(tag, "key"), value(tag));
+        }
+        return tags;
+    }
+
+    private AnyValue value(JsonNode tag) throws RequestException {
+        JsonNode value = tag.path("value");
+        return switch (in.text(tag, "type")) {
+            case "string" -> Tags.value(JsonFields.asText(value));
+            case "bool" -> Tags.value(value.asBoolean());
+            // Integers that JavaScript cannot hold are saved as strings.
+            case "int64" -> Tags.value(in.number(tag, "value"));
+            case "float64" -> Tags.value(value.asDouble());
+            case "binary" -> binary(value);
+            default -> JsonFields.attribute(value);
+        };
+    }
+
+    /** Base64; other text stays text. */
+    private static AnyValue binary(JsonNode value) {
+        try {
+            byte[] bytes = value.binaryValue();
+            return bytes == null
+                    ? JsonFields.attribute(value)
+                    : Tags.value(ByteString.copyFrom(bytes));
+        } catch (IOException notBase64) {
+            return Tags.value(value.asText());
+        }
+    }
+}

@@ -1,0 +1,215 @@
+package io.tempo.distributor.format;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.util.JsonParserDelegate;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.common.base.Ascii;
+import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
+
+import io.opentelemetry.proto.common.v1.AnyValue;
+import io.tempo.core.json.JsonProblem;
+import io.tempo.core.server.RequestException;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * Reads JSON as a stream of tokens down to the spans, and each span as a tree whose fields are read
+ * with type checks. A field that is null counts as absent. Not thread-safe.
+ */
+final class JsonFields extends Fields {
+
+    /** Deep enough for the nested attribute values of OTLP. */
+    private static final int MAX_NESTING = 160;
+
+    private static final byte[] UTF8_BOM = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF};
+
+    private static final ObjectMapper MAPPER =
+            new ObjectMapper(
+                    JsonFactory.builder()
+                            .configure(JsonFactory.Feature.INTERN_FIELD_NAMES, false)
+                            .streamReadConstraints(
+                                    StreamReadConstraints.builder()
+                                            .maxNestingDepth(MAX_NESTING)
+                                            .maxStringLength(Integer.MAX_VALUE)
+                                            .build())
+                            .build());
+
+    private static final class TooManyFields extends IOException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    private final JsonParser parser;
+    private final JsonParser counting;
+
+    /** Where the tree that was read last begins; null while tokens are read. */
+    private JsonLocation treeStart;
+
+    /**
+     * @param bytes UTF-8, or UTF-16 with a byte order mark; must support {@code mark}
+     */
+    JsonFields(String format, InputStream bytes) throws IOException {
+        super(format);
+        parser = MAPPER.createParser(text(bytes));
+        counting =
+                new JsonParserDelegate(parser) {
+                    @Override
+                    public JsonToken nextToken() throws IOException {
+                        if (!countField()) {
+                            throw new TooManyFields();
+                        }
+                        return super.nextToken();
+                    }
+                };
+    }
+
+    /** Decodes here, because Jackson would refuse the whole text for one invalid byte. */
+    private static Reader text(InputStream bytes) throws IOException {
+        bytes.mark(UTF8_BOM.length);
+        byte[] start = bytes.readNBytes(UTF8_BOM.length);
+        if (!Arrays.equals(start, UTF8_BOM)) {
+            bytes.reset();
+        }
+        boolean utf16 = start.length > 0 && (start[0] & 0xFE) == 0xFE;
+        return new InputStreamReader(
+                bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
+    }
+
+    JsonParser parser() {
+        return parser;
+    }
+
+    @Override
+    String place() {
+        JsonLocation at = treeStart == null ? parser.currentTokenLocation() : treeStart;
+        return place(at.getLineNr(), Math.max(1, at.getColumnNr()));
+    }
+
+    private static String place(int line, int column) {
+        return "line " + line + ", column " + column;
+    }
+
+    /** The refusal of text that is not JSON. */
+    RequestException malformed(JsonProcessingException e) {
+        JsonProblem problem = JsonProblem.of(e, parser);
+        return malformed(place(problem.line(), problem.column()), problem.what());
+    }
+
+    /** Moves to the next token and returns it; null at the end of the text. */
+    JsonToken next() throws IOException {
+        treeStart = null;
+        return parser.nextToken();
+    }
+
+    /** Checks the current token. */
+    void expect(JsonToken token, String description) throws RequestException {
+        if (parser.currentToken() != token) {
+            throw malformed("expected " + description);
+        }
+    }
+
+    /** Reads the object that begins at the current token. */
+    JsonNode tree(String description) throws IOException, RequestException {
+        expect(JsonToken.START_OBJECT, description);
+        treeStart = parser.currentTokenLocation();
+        beginSpan();
+        try {
+            return MAPPER.readTree(counting);
+        } catch (TooManyFields e) {
+            throw tooManyFields();
+        }
+    }
+
+    static boolean isAbsent(JsonNode value) {
+        return value.isMissingNode() || value.isNull();
+    }
+
+    /** A value as an attribute of the nearest type; a list or object as its JSON text. */
+    static AnyValue attribute(JsonNode value) {
+        if (value.isBoolean()) {
+            return Tags.value(value.booleanValue());
+        }
+        if (value.isNumber()) {
+            return value.canConvertToExactIntegral() && value.canConvertToLong()
+                    ? Tags.value(value.longValue())
+                    : Tags.value(value.doubleValue());
+        }
+        return Tags.value(asText(value));
+    }
+
+    /** Any value as text; a list or object as its JSON. */
+    static String asText(JsonNode value) {
+        return value.isContainerNode() ? value.toString() : value.asText("");
+    }
+
+    /** A string, number or boolean as text; "" if it is absent. */
+    String text(JsonNode object, String name) throws RequestException {
+        JsonNode value = object.path(name);
+        if (value.isContainerNode()) {
+            throw unexpected(name, "a string", value);
+        }
+        return isAbsent(value) ? "" : value.asText();
+    }
+
+    /** A number, without its fraction, or a string of one; 0 if it is absent. */
+    long number(JsonNode object, String name) throws RequestException {
+        JsonNode value = object.path(name);
+        if (isAbsent(value) || value.canConvertToLong()) {
+            return value.asLong();
+        }
+        Long parsed = value.isTextual() ? Longs.tryParse(value.textValue()) : null;
+        if (parsed == null) {
+            throw unexpected(name, "a whole number", value);
+        }
+        return parsed;
+    }
+
+    /** An id of up to so many bytes in hex; empty if it is absent. */
+    ByteString id(JsonNode object, String name, int bytes) throws RequestException {
+        ByteString id = Ids.fromHex(text(object, name), bytes);
+        if (id == null) {
+            throw unexpected(name, "up to " + 2 * bytes + " hex digits", object.path(name));
+        }
+        return id;
+    }
+
+    /** An object; a node without fields if it is absent. */
+    JsonNode object(JsonNode object, String name) throws RequestException {
+        JsonNode value = object.path(name);
+        if (!isAbsent(value) && !value.isObject()) {
+            throw unexpected(name, "an object", value);
+        }
+        return value;
+    }
+
+    /** A list of objects; empty if it is absent. */
+    Iterable<JsonNode> objects(JsonNode object, String name) throws RequestException {
+        JsonNode list = object.path(name);
+        if (!isAbsent(list) && !list.isArray()) {
+            throw unexpected(name, "a list", list);
+        }
+        for (JsonNode element : list) {
+            if (!element.isObject()) {
+                throw unexpected(name, "objects in the list", element);
+            }
+        }
+        return list;
+    }
+
+    RequestException unexpected(String name, String expected, JsonNode found) {
+        return malformed(
+                "%s: expected %s, got %s"
+                        .formatted(name, expected, Ascii.truncate(found.toString(), 50, "…")));
+    }
+}

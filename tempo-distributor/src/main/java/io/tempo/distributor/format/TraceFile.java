@@ -1,0 +1,281 @@
+package io.tempo.distributor.format;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.grpc.Status;
+import io.tempo.core.otlp.OtlpException;
+import io.tempo.core.otlp.OtlpJson;
+import io.tempo.core.otlp.OtlpScanner;
+import io.tempo.core.otlp.ProtoWriter;
+import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.server.RequestException;
+
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.ZipException;
+
+/**
+ * Reads a file of saved traces as a stream, and recognises its format by its content:
+ *
+ * <ul>
+ *   <li>OTLP as JSON, also as Grafana saves it and as the trace APIs of Tempo and Jaeger answer;
+ *   <li>the JSON of Jaeger's UI;
+ *   <li>Zipkin's JSON of either version: a list of spans, or a list of such lists;
+ *   <li>OTLP as protobuf: one message, or several with the 4-byte lengths of the OpenTelemetry
+ *       Collector's file exporter.
+ * </ul>
+ *
+ * <p>JSON values may follow each other, one per line for example. Any of it may be gzipped.
+ */
+public final class TraceFile {
+
+    /** Takes the spans of a file, piece by piece. */
+    @FunctionalInterface
+    public interface Output {
+
+        /** Takes the next piece, which has at least one span, valid or not. */
+        void accept(SpanBatch spans) throws IOException, RequestException;
+    }
+
+    private static final int SNIFFED_BYTES = 512;
+    private static final int RESOURCE_SPANS_TAG = 0x0A;
+
+    /** Zipkin's spans are passed on in pieces of about this size. */
+    private static final int PIECE_BYTES = 1 << 20;
+
+    private static final ZipkinJson ZIPKIN = new ZipkinJson(false, false);
+
+    private final OtlpAssembler.Memory memory;
+    private final long maxBytes;
+    private final Output output;
+    private final List<String> warnings = new ArrayList<>();
+    private long pieces;
+
+    /** Whether the input has been read to its end. */
+    private boolean exhausted;
+
+    private TraceFile(long maxBytes, OtlpAssembler.Memory memory, Output output) {
+        this.maxBytes = maxBytes;
+        this.memory = memory;
+        this.output = output;
+    }
+
+    /**
+     * Reads a file to its end.
+     *
+     * @param maxBytes of the file, after decompression
+     * @param memory is charged for all conversions, and never released
+     * @return warnings about parts that were skipped, such as an unfinished last line
+     * @throws RequestException INVALID_ARGUMENT, with the place and the reason, if the file is
+     *     malformed or has no spans. Pieces before that place have been passed on.
+     * @throws IOException if the input or the output fails
+     */
+    public static List<String> read(
+            InputStream file, long maxBytes, OtlpAssembler.Memory memory, Output output)
+            throws IOException, RequestException {
+        TraceFile reader = new TraceFile(maxBytes, memory, output);
+        try {
+            reader.read(file);
+        } catch (OtlpException e) {
+            throw new RequestException(Status.Code.INVALID_ARGUMENT, e.getMessage());
+        } catch (ZipException | EOFException | InvalidProtocolBufferException e) {
+            throw new RequestException(
+                    Status.Code.INVALID_ARGUMENT, "the file is damaged or cut off");
+        }
+        if (reader.pieces == 0) {
+            throw new RequestException(
+                    Status.Code.INVALID_ARGUMENT,
+                    "no spans found; expected OTLP as JSON or protobuf, or the JSON that Grafana,"
+                            + " Jaeger or Zipkin saves");
+        }
+        return reader.warnings;
+    }
+
+    private void read(InputStream file) throws IOException, RequestException {
+        InputStream in = buffered(file);
+        byte[] start = peek(in);
+        if (start.length >= 2 && start[0] == 0x1F && start[1] == (byte) 0x8B) {
+            in = buffered(new GZIPInputStream(in));
+            start = peek(in);
+        }
+        exhausted = false;
+        if (isProtobuf(start)) {
+            protobuf(in);
+        } else {
+            json(new JsonFields("JSON", in));
+        }
+    }
+
+    private InputStream buffered(InputStream in) {
+        return new BufferedInputStream(in) {
+            private long total;
+
+            @Override
+            public synchronized int read(byte[] target, int offset, int length) throws IOException {
+                int n = super.read(target, offset, length);
+                exhausted = n < 0;
+                total += n;
+                if (total > maxBytes) {
+                    throw new OtlpException("the file has more than " + maxBytes + " bytes");
+                }
+                return n;
+            }
+        };
+    }
+
+    private static byte[] peek(InputStream in) throws IOException {
+        in.mark(SNIFFED_BYTES);
+        byte[] start = in.readNBytes(SNIFFED_BYTES);
+        in.reset();
+        return start;
+    }
+
+    /** The first tag is a line feed; the tag of field 2, which JSON cannot have, follows soon. */
+    private static boolean isProtobuf(byte[] start) {
+        boolean tagged =
+                start.length > Integer.BYTES
+                        && (start[0] == RESOURCE_SPANS_TAG
+                                || start[Integer.BYTES] == RESOURCE_SPANS_TAG);
+        for (int i = 0; tagged && i < start.length; i++) {
+            if (start[i] == 0x12) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void protobuf(InputStream in) throws IOException, RequestException {
+        for (int first = in.read(); first >= 0; first = in.read()) {
+            if (first < RESOURCE_SPANS_TAG) {
+                in.readNBytes(Integer.BYTES - 1); // the rest of a length prefix
+                continue;
+            }
+            int length =
+                    first == RESOURCE_SPANS_TAG
+                            ? CodedInputStream.readRawVarint32(in.read(), in)
+                            : -1;
+            if (length < 0) {
+                throw new OtlpException(
+                        "malformed OTLP data: expected resource_spans after "
+                                + pieces
+                                + " of them");
+            }
+            // Not allocated by the declared length: readNBytes grows with what it reads.
+            byte[] resourceSpans = in.readNBytes(length);
+            if (resourceSpans.length < length) {
+                unfinished(new OtlpException("malformed OTLP data: the file ends in a message"));
+                return;
+            }
+            ProtoWriter request = new ProtoWriter(0);
+            request.bytes(1, resourceSpans);
+            emit(request.toByteArray());
+        }
+    }
+
+    private void json(JsonFields in) throws IOException, RequestException {
+        int values = 0;
+        int withoutSpans = 0;
+        try {
+            for (; in.next() != null; values++) {
+                long before = pieces;
+                switch (in.parser().currentToken()) {
+                    case START_OBJECT -> object(in);
+                    case START_ARRAY -> list(in);
+                    default -> throw in.malformed("expected an object or a list");
+                }
+                withoutSpans += pieces == before ? 1 : 0;
+            }
+        } catch (JsonProcessingException e) {
+            if (!exhausted || values == 0) {
+                throw in.malformed(e);
+            }
+            unfinished(new OtlpException(in.malformed(e).getMessage()));
+        }
+        if (withoutSpans > 0) {
+            warnings.add(withoutSpans + " of " + values + " records have no spans");
+        }
+    }
+
+    /** A file that is still being written is worth reading if it has a complete record. */
+    private void unfinished(OtlpException otherwise) throws OtlpException {
+        if (pieces == 0) {
+            throw otherwise;
+        }
+        warnings.add("the last record is incomplete, and its spans may be missing");
+    }
+
+    private void object(JsonFields in) throws IOException, RequestException {
+        OtlpAssembler converted = new OtlpAssembler(memory);
+        JaegerJson jaeger = new JaegerJson(in, converted);
+        while (in.next() != JsonToken.END_OBJECT) {
+            String name = in.parser().currentName();
+            JsonToken token = in.next();
+            if (token.isScalarValue()) {
+                continue;
+            }
+            switch (name) {
+                case "resourceSpans", "resource_spans", "batches" -> {
+                    in.expect(JsonToken.START_ARRAY, "a list");
+                    while (in.next() != JsonToken.END_ARRAY) {
+                        emit(OtlpJson.resourceSpans(in.parser()));
+                    }
+                }
+                case "trace", "result", "data" -> objects(in);
+                case "spans" -> jaeger.spans();
+                case "processes" -> jaeger.processes();
+                default -> in.parser().skipChildren();
+            }
+        }
+        emit(converted.toByteArray());
+    }
+
+    /** Reads an object, or a list of them. */
+    private void objects(JsonFields in) throws IOException, RequestException {
+        if (in.parser().currentToken() == JsonToken.START_OBJECT) {
+            object(in);
+            return;
+        }
+        while (in.next() != JsonToken.END_ARRAY) {
+            if (in.parser().currentToken().isStructStart()) {
+                objects(in);
+            }
+        }
+    }
+
+    private void list(JsonFields in) throws IOException, RequestException {
+        OtlpAssembler converted = new OtlpAssembler(memory);
+        while (in.next() != JsonToken.END_ARRAY) {
+            if (in.parser().currentToken() == JsonToken.START_ARRAY) {
+                list(in);
+                continue;
+            }
+            JsonNode span = in.tree("a span of Zipkin");
+            if (!span.has("traceId") && !span.has("id")) {
+                throw in.malformed("expected a span of Zipkin, with traceId and id");
+            }
+            ZIPKIN.span(in, span, converted);
+            if (converted.encodedBytes() >= PIECE_BYTES) {
+                emit(converted.toByteArray());
+                converted = new OtlpAssembler(memory);
+            }
+        }
+        emit(converted.toByteArray());
+    }
+
+    private void emit(byte[] request) throws IOException, RequestException {
+        SpanBatch batch = OtlpScanner.scan(request);
+        if (batch.spanCount() + batch.rejectedSpans() > 0) {
+            pieces++;
+            output.accept(batch);
+        }
+    }
+}

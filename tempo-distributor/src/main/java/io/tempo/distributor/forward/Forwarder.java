@@ -1,0 +1,168 @@
+package io.tempo.distributor.forward;
+
+import com.linecorp.armeria.client.ClientFactory;
+import com.linecorp.armeria.client.ClientFactoryBuilder;
+import com.linecorp.armeria.client.Endpoint;
+import com.linecorp.armeria.client.WebClient;
+import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.HttpHeaders;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.SessionProtocol;
+import com.linecorp.armeria.common.grpc.protocol.StatusMessageEscaper;
+
+import io.netty.handler.ssl.SslContextBuilder;
+import io.tempo.core.config.ForwarderConfig;
+import io.tempo.core.model.TenantId;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/** Filters requests, and exports them by OTLP/gRPC to each of some endpoints. Thread-safe. */
+final class Forwarder implements AutoCloseable {
+
+    private static final String EXPORT =
+            "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final String name;
+    private final DropFilter filter;
+    private final ClientFactory connections;
+    private final Map<String, WebClient> endpoints = new LinkedHashMap<>();
+
+    /**
+     * @param key of its configuration, for errors
+     * @throws IOException naming the key that is wrong
+     */
+    Forwarder(String key, ForwarderConfig config) throws IOException {
+        name = config.name();
+        ForwarderConfig.Otlpgrpc grpc = config.otlpgrpc();
+        if (!config.backend().equals("otlpgrpc") || grpc.endpoints().isEmpty()) {
+            throw new IOException(key + ": needs backend otlpgrpc, and otlpgrpc.endpoints");
+        }
+        filter = new DropFilter(key + ".filter.traces", config.filter().traces());
+        Map<String, Endpoint> addresses = new LinkedHashMap<>();
+        for (String address : grpc.endpoints()) {
+            addresses.put(address, endpoint(key, address));
+        }
+        connections = connections(key, grpc.tls());
+        SessionProtocol protocol = grpc.tls().insecure() ? SessionProtocol.H2C : SessionProtocol.H2;
+        addresses.forEach(
+                (address, endpoint) ->
+                        endpoints.put(
+                                address,
+                                WebClient.builder(protocol, endpoint)
+                                        .factory(connections)
+                                        .responseTimeout(TIMEOUT)
+                                        .build()));
+    }
+
+    private static Endpoint endpoint(String key, String address) throws IOException {
+        String wrong = key + ".otlpgrpc.endpoints: expected host:port, found '" + address + "'";
+        String bare = address.replaceFirst("^dns:///", "");
+        if (!bare.matches("[^/]+:\\d+")) {
+            throw new IOException(wrong);
+        }
+        try {
+            return Endpoint.parse(bare);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(wrong, e);
+        }
+    }
+
+    private static ClientFactory connections(String key, ForwarderConfig.Tls tls)
+            throws IOException {
+        ClientFactoryBuilder builder = ClientFactory.builder();
+        if (tls.insecure() || tls.certFile().isEmpty()) {
+            return builder.build();
+        }
+        try {
+            File authorities = new File(tls.certFile());
+            SslContextBuilder.forClient()
+                    .trustManager(authorities); // fails now, not at the first call
+            return builder.tlsCustomizer(context -> context.trustManager(authorities)).build();
+        } catch (IllegalArgumentException e) {
+            throw new IOException(
+                    "%s.otlpgrpc.tls.cert_file: %s cannot be read, or has no certificate in PEM"
+                            .formatted(key, tls.certFile()),
+                    e);
+        }
+    }
+
+    String name() {
+        return name;
+    }
+
+    /**
+     * Sends what the filter leaves of a request to all endpoints, and waits for their answers.
+     *
+     * @throws IOException naming the endpoints that did not take it
+     */
+    void forward(TenantId tenant, byte[] request) throws IOException {
+        byte[] message = filter.apply(request);
+        if (message.length == 0) {
+            return;
+        }
+        RequestHeaders headers =
+                RequestHeaders.builder(HttpMethod.POST, EXPORT)
+                        .add("content-type", "application/grpc")
+                        .add("te", "trailers")
+                        .add("x-scope-orgid", tenant.value())
+                        .build();
+        byte[] frame =
+                ByteBuffer.allocate(1 + Integer.BYTES + message.length)
+                        .put((byte) 0)
+                        .putInt(message.length)
+                        .put(message)
+                        .array();
+        Map<String, CompletableFuture<AggregatedHttpResponse>> calls = new LinkedHashMap<>();
+        endpoints.forEach(
+                (address, client) ->
+                        calls.put(address, client.execute(headers, frame).aggregate()));
+        List<String> failures = new ArrayList<>();
+        calls.forEach(
+                (address, call) -> {
+                    try {
+                        String refusal = refusal(call.join());
+                        if (refusal != null) {
+                            failures.add(address + " answered " + refusal);
+                        }
+                    } catch (CompletionException e) {
+                        failures.add(address + ": " + e.getCause());
+                    }
+                });
+        if (!failures.isEmpty()) {
+            throw new IOException(String.join("; ", failures));
+        }
+    }
+
+    /** Null if the call succeeded. */
+    private static String refusal(AggregatedHttpResponse response) {
+        HttpHeaders result =
+                response.trailers().isEmpty() ? response.headers() : response.trailers();
+        String status = result.get("grpc-status");
+        if (status == null) {
+            return "HTTP status " + response.status();
+        }
+        return status.equals("0")
+                ? null
+                : "gRPC status %s: %s"
+                        .formatted(
+                                status,
+                                StatusMessageEscaper.unescape(result.get("grpc-message", "")));
+    }
+
+    /** Does not wait for the connections to close, which takes seconds. */
+    @Override
+    public void close() {
+        Thread.startVirtualThread(connections::close);
+    }
+}
