@@ -10,7 +10,7 @@ x-instance: &instance
   image: tempo:latest
   pull_policy: never  # built by tempo-1
   restart: unless-stopped
-  stop_grace_period: 1m
+  stop_grace_period: 90s
   command: ["-config.file=/etc/tempo/tempo.yaml", "-config.expand-env"]
   environment:
     S3_ENDPOINT: minio:9000

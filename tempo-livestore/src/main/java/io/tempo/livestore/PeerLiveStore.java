@@ -41,8 +41,8 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     private static final Logger LOG = LoggerFactory.getLogger(PeerLiveStore.class);
     private static final Duration RETRY = Duration.ofSeconds(1);
 
-    /** Leaves time for the rest of a shutdown within the 30 s that Kubernetes allows. */
-    private static final Duration DRAIN_TIME = Duration.ofSeconds(15);
+    /** Giving up early gains nothing: answers are then partial, as after a kill. */
+    private static final Duration DRAIN_TIME = Duration.ofSeconds(60);
 
     /** A head that keeps more of the log alive is cut, which bounds the work of a takeover. */
     private static final long MOST_LOG_BYTES = 1L << 30;

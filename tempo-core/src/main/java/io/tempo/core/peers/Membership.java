@@ -28,6 +28,9 @@ final class Membership {
     /** Held while the store is read; {@code this} guards the fields and is held only briefly. */
     private final Object refreshing = new Object();
 
+    /** Held during a poll, so that callers with the same reason share it. */
+    private final Object settling = new Object();
+
     private final Map<UUID, Seen> members = new LinkedHashMap<>();
     private Member self;
 
@@ -143,6 +146,12 @@ final class Membership {
 
     /** Polls the block list if members have left or are missing, and drops those that have left. */
     void settle() throws IOException {
+        synchronized (settling) {
+            pollIfWanted();
+        }
+    }
+
+    private void pollIfWanted() throws IOException {
         long after;
         synchronized (this) {
             if (pollWanted <= polledAfter) {

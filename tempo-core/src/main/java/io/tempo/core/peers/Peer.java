@@ -8,12 +8,9 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.peers.MemberObjects.Heartbeat;
 import io.tempo.core.storage.ObjectStore;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,6 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The life cycle of this instance among its peers: joining, heartbeats, taking over missing
@@ -37,6 +36,7 @@ public final class Peer {
 
     private static final Logger LOG = LoggerFactory.getLogger(Peer.class);
     private static final Duration RETRY = Duration.ofSeconds(1);
+    private static final int LEAVE_CALLS = 4;
 
     private final MemberObjects objects;
     private final Membership membership;
@@ -360,6 +360,12 @@ public final class Peer {
                             : "some spans are only on this disk; restart the instance with it");
         }
         objects.delete(self.id());
-        inform(others());
+        // A member with many blocks may need longer to list them than one call waits.
+        List<Member> uninformed = new ArrayList<>(others());
+        for (int call = 0; call < LEAVE_CALLS && !uninformed.isEmpty(); call++) {
+            Set<UUID> done = inform(uninformed);
+            List<Member> active = roster().active();
+            uninformed.removeIf(member -> done.contains(member.id()) || !active.contains(member));
+        }
     }
 }

@@ -3,7 +3,7 @@ package io.tempo.core.peers.remote;
 import com.google.protobuf.UnsafeByteOperations;
 import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.client.UnprocessedRequestException;
-
+import com.linecorp.armeria.common.stream.ClosedStreamException;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.ConnectTimeoutException;
@@ -19,16 +19,13 @@ import io.tempo.core.peerspb.PushReply;
 import io.tempo.core.peerspb.PushRequest;
 import io.tempo.core.peerspb.RefreshRequest;
 import io.tempo.core.server.GrpcChannels;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -37,6 +34,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Calls other members. After a connection has failed, a member is {@linkplain #unreachable
@@ -116,8 +115,11 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         while (root.getCause() != null) {
             root = root.getCause();
         }
+        // Netty writes "finishConnect(..) failed with error(-111): Connection refused".
         String reason =
-                root.getMessage() == null ? root.getClass().getSimpleName() : root.getMessage();
+ root instanceof ClosedStreamException
+                        ? "the connection was closed, or pings went unanswered"
+                        : Objects.toString(root.getMessage(), root.getClass().getSimpleName()).replaceFirst("^\\w+\\(\\.\\.\\) failed.*: ", "");
         Link link = link(member);
         boolean first;
         synchronized (link) {
