@@ -206,7 +206,9 @@ class PeersTest {
                 .isLessThan(answer.at("/metrics/totalJobs").asInt());
         assertThat(client.trace(new TraceId(0, 1), "").getStatus())
                 .isEqualTo(PartialStatus.PARTIAL);
-        assertThat(client.wholeCount("{}")).isEmpty();
+        JsonNode rate = client.json("/api/metrics/query_range?since=1m&q=%7B%7D%7Crate()");
+        assertThat(rate.path("status").asText()).isEqualTo("PARTIAL");
+        assertThat(rate.path("message").asText()).contains("instance crashed");
     }
 
     @Test

@@ -6,10 +6,12 @@ import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.core.storage.lease.Lease;
 import io.tempo.core.storage.lease.SharedState;
 import io.tempo.core.testing.MemoryObjectStore;
+
+import org.junit.jupiter.api.Test;
+
 import java.io.IOException;
 import java.time.Clock;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 
 class SecondWriterTest {
     private final MemoryObjectStore store = new MemoryObjectStore();

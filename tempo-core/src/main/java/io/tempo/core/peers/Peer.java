@@ -8,6 +8,10 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.peers.MemberObjects.Heartbeat;
 import io.tempo.core.storage.ObjectStore;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,8 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The life cycle of this instance among its peers: joining, heartbeats, taking over missing

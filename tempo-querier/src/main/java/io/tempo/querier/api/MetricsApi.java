@@ -247,6 +247,12 @@ final class MetricsApi {
         if (answer.truncated()) {
             all.addFirst(truncated(answer));
         }
+        // Grafana shows the message, but not the header that has the same.
+        List<String> missing = answer.work().unreadable();
+        if (!missing.isEmpty()) {
+            String more = missing.size() > 1 ? " (and " + (missing.size() - 1) + " more)" : "";
+            all.add("Data is missing: " + missing.getFirst() + more);
+        }
         return all.isEmpty() ? Optional.empty() : Optional.of(String.join(". ", all));
     }
 

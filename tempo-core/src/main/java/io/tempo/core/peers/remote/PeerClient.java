@@ -4,6 +4,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.client.UnprocessedRequestException;
 import com.linecorp.armeria.common.stream.ClosedStreamException;
+
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.ConnectTimeoutException;
@@ -19,6 +20,10 @@ import io.tempo.core.peerspb.PushReply;
 import io.tempo.core.peerspb.PushRequest;
 import io.tempo.core.peerspb.RefreshRequest;
 import io.tempo.core.server.GrpcChannels;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.ByteBuffer;
@@ -34,8 +39,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Calls other members. After a connection has failed, a member is {@linkplain #unreachable
@@ -117,9 +120,10 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         }
         // Netty writes "finishConnect(..) failed with error(-111): Connection refused".
         String reason =
- root instanceof ClosedStreamException
+                root instanceof ClosedStreamException
                         ? "the connection was closed, or pings went unanswered"
-                        : Objects.toString(root.getMessage(), root.getClass().getSimpleName()).replaceFirst("^\\w+\\(\\.\\.\\) failed.*: ", "");
+                        : Objects.toString(root.getMessage(), root.getClass().getSimpleName())
+                                .replaceFirst("^\\w+\\(\\.\\.\\) failed.*: ", "");
         Link link = link(member);
         boolean first;
         synchronized (link) {
