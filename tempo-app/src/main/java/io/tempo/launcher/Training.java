@@ -134,11 +134,10 @@ final class Training {
                 }
             }
             // Paths that the training never takes are compiled twice in production.
-            send("http", ports[1], "bulk", 300_000);
-            send("http", ports[1], "fleet", 60_000);
-            send("grpc", ports[2], "fleet", 20_000);
+            send("http", ports[1], "bulk", 250_000);
+            send("http", ports[1], "fleet", 50_000);
+            send("grpc", ports[2], "bulk", 20_000);
             send("http", ports[1], "keys", 20_000);
-            send("http", ports[1], "genai", 100);
             queries.ask();
             server.destroy();
             await(server, "the server");
@@ -156,6 +155,7 @@ final class Training {
                         "--protocol=" + protocol,
                         "--endpoint=localhost:" + port,
                         "--shape=" + shape,
+                        "--connections=4",
                         "--spans=" + spans,
                         "--seed=" + spans),
                 "the load generator");

@@ -26,7 +26,8 @@ final class GrpcConnection implements LoadGenerator.Connection {
 
     private static final int PREFIX = 5;
 
-    private final ClientFactory factory = ClientFactory.builder().build();
+    private final ClientFactory factory =
+            ClientFactory.builder().connectTimeoutMillis(60_000).build();
     private final WebClient client;
 
     GrpcConnection(LoadGenerator.Settings settings) {
