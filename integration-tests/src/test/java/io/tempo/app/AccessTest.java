@@ -35,11 +35,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Calls every route and gRPC method of every target with every kind of token. */
@@ -57,7 +57,7 @@ final class AccessTest {
                     .formatted(TRACE, Instant.now().getEpochSecond());
 
     /**
-     * What each route must require, by the first pattern that matches its method and path. This is
+     * What each route outside the receivers must require, by the first pattern that matches its method and path. This is
      * independent of what the route declares, and a new route has to be added here.
      */
     private static final List<Map.Entry<String, Access>> POLICY =
@@ -67,7 +67,6 @@ final class AccessTest {
                             Access.OPEN),
                     Map.entry("\\w+ /(ui|ui/|ui/x|)|DELETE /ui/session", Access.OPEN),
                     Map.entry("GET /metrics", Access.METRICS),
-                    Map.entry("\\w+ /(v1/traces|opentelemetry\\..*)", Access.WRITE),
                     Map.entry("\\w+ /(api/redactions.*|.*/SubmitRedaction)", Access.ADMIN),
                     Map.entry("\\w+ /api/mcp", Access.MCP),
                     Map.entry(
@@ -96,7 +95,7 @@ final class AccessTest {
     @AutoClose private final TestIssuer issuer = new TestIssuer();
     private final Map<String, Caller> callers = new LinkedHashMap<>();
     private final StringBuilder tokens = new StringBuilder("tokens:\n");
-    private final Map<Target, TempoProcess> processes = new EnumMap<>(Target.class);
+    private final Map<String, TempoProcess> processes = new LinkedHashMap<>();
     private String auth;
 
     @BeforeEach
@@ -157,14 +156,16 @@ final class AccessTest {
                 distributor:
                   receivers:
                     otlp: {protocols: {http: {endpoint: "localhost:0"}, grpc: {endpoint: "localhost:0"}}}
+                    zipkin: {endpoint: "localhost:0"}
+                    jaeger: {protocols: {thrift_http: {endpoint: "localhost:0"}, grpc: {endpoint: "localhost:0"}}}
                 query_frontend: {mcp_server: {enabled: true}}
-                live_store: {wal: {path: "%1$s/live"}}
+                live_store: {wal: {path: "%1$s/live-%2$d"}}
                 storage: {trace: {backend: local, local: {path: "%1$s/blocks"}}}
                 multitenancy_enabled: true
                 """
-                        .formatted(folder);
+                        .formatted(folder, processes.size());
         TempoProcess process = TempoProcess.start(ConfigLoader.loadYaml("test.yaml", base + yaml));
-        processes.put(Target.ALL, process);
+        processes.put("all-" + processes.size(), process);
         return process;
     }
 
@@ -191,6 +192,21 @@ final class AccessTest {
     }
 
     @Test
+    void peersAreClosedAndStillWorkTogether() throws Exception {
+        TempoProcess first = startAll(auth + "\npeers: {enabled: true}");
+        TempoProcess second = startAll(auth + "\npeers: {enabled: true}");
+        awaitAnswer(first, "/ready", "nobody");
+        awaitAnswer(second, "/ready", "nobody");
+        sendAndFind(first, second);
+        awaitAnswer(first, "/api/traces/" + TRACE, "reader");
+        for (TempoProcess peer : processes.values()) {
+            assertThat(call(peer.httpPort(), HttpMethod.GET, "/metrics", "nobody", "").contentUtf8())
+                    .doesNotContain("tempo_auth_refused_requests");
+        }
+        assertThat(walk(first)).contains(Access.INTERNAL);
+    }
+
+    @Test
     @ResourceLock(SharedBroker.LOCK)
     void everyComponentIsClosedAndTheyStillWorkTogether() throws Exception {
         S3TestServer s3 = S3TestServer.shared();
@@ -199,12 +215,12 @@ final class AccessTest {
         config.environment().put("KAFKA_TOPIC", "access");
         for (Target target : EnumSet.complementOf(EnumSet.of(Target.ALL))) {
             if (target == Target.QUERIER) {
-                config.frontend("localhost:" + processes.get(Target.QUERY_FRONTEND).grpcPort());
+                config.frontend("localhost:" + processes.get("query-frontend").grpcPort());
             } else if (target == Target.BACKEND_WORKER) {
-                config.scheduler("localhost:" + processes.get(Target.BACKEND_SCHEDULER).grpcPort());
+                config.scheduler("localhost:" + processes.get("backend-scheduler").grpcPort());
             }
             String yaml = auth + "\nmultitenancy_enabled: true";
-            processes.put(target, TempoProcess.start(config.load(target.text(), yaml)));
+            processes.put(target.text(), TempoProcess.start(config.load(target.text(), yaml)));
         }
         Set<Access> seen = EnumSet.noneOf(Access.class);
         for (TempoProcess process : processes.values()) {
@@ -214,7 +230,7 @@ final class AccessTest {
             seen.addAll(walk(process));
         }
         assertThat(seen).contains(Access.INTERNAL, Access.WRITE, Access.READ, Access.ADMIN);
-        sendAndFind(processes.get(Target.DISTRIBUTOR), processes.get(Target.QUERY_FRONTEND));
+        sendAndFind(processes.get("distributor"), processes.get("query-frontend"));
     }
 
     @Test
@@ -296,14 +312,22 @@ final class AccessTest {
         Set<Access> seen = EnumSet.noneOf(Access.class);
         List<String> wrong = new ArrayList<>();
         for (Server server : process.servers()) {
-            WebClient client = client(server.activeLocalPort());
+            int port = server.activeLocalPort();
+            boolean receiver = port != process.httpPort() && port != process.grpcPort();
+            WebClient client = client(port);
             for (ServiceConfig route : server.serviceConfigs()) {
+                if (receiver && Access.of(route).equals(Optional.of(Access.OPEN))) {
+                    assertThat(route.route().patternString()).isEqualTo("/*");
+                    assertThat(call(port, HttpMethod.POST, "/x", "nobody", SPAN).status().code())
+                            .isEqualTo(404);
+                    continue;
+                }
                 String path = examplePath(route.route().patternString());
                 boolean grpc = path.matches("/[\\w.]+\\.\\w+/\\w+");
                 Set<HttpMethod> methods = route.route().methods();
                 boolean any = methods.containsAll(HttpMethod.knownMethods());
                 for (HttpMethod method : grpc || any ? Set.of(HttpMethod.POST) : methods) {
-                    Access access = required(method + " " + path);
+                    Access access = receiver ? Access.WRITE : required(method + " " + path);
                     assertThat(Access.of(route)).as("%s %s", method, path).contains(access);
                     seen.add(access);
                     for (String type : grpc ? List.of("grpc", "grpc-web") : List.of("json")) {
