@@ -153,7 +153,7 @@ final class VerifyTest {
         assertThat(run("-config.file=" + file, "-config.verify").status()).isZero();
         assertThat(said.toString(StandardCharsets.UTF_8))
                 .contains("warning: " + file + ":2:")
-                .contains("there is no local-blocks; there are span-metrics, ");
+                .contains("unknown processor local-blocks; expected one of span-metrics, ");
     }
 
     @Test

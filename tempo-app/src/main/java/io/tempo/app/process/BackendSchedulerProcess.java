@@ -13,12 +13,12 @@ import io.tempo.core.storage.blocks.BlockStore;
 import java.io.IOException;
 
 /**
- * {@code -target=backend-scheduler}: says which blocks backend-workers merge, and deletes old ones.
- * Ready also while another one does that, to take over.
+ * {@code -target=backend-scheduler}: plans compactions for backend-workers and applies retention.
+ * A standby scheduler is ready, too.
  */
 final class BackendSchedulerProcess implements Composition {
 
-    /** Null until there is one. */
+    /** Null until the scheduler is created. */
     private volatile BackendScheduler scheduler;
 
     @Override

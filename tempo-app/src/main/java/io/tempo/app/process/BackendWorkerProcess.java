@@ -8,8 +8,8 @@ import io.tempo.core.storage.blocks.BlockStore;
 import java.io.IOException;
 
 /**
- * {@code -target=backend-worker}: merges blocks, as the backend-scheduler says. Ready while that
- * answers.
+ * {@code -target=backend-worker}: runs the backend-scheduler's compaction jobs. Ready while the
+ * scheduler responds.
  */
 final class BackendWorkerProcess implements Composition {
 

@@ -16,19 +16,19 @@ import io.tempo.core.storage.blocks.BlockStore;
 
 import java.time.Duration;
 
-/** Parts that look after stored blocks. */
+/** Creates the scheduler and the workers for compaction, retention and redaction. */
 final class BlockCare {
 
     private BlockCare() {}
 
-    /** Two processes never have the same name. */
+    /** A name that is unique to this process. */
     static String name() {
         return HostName.get() + "-" + ProcessHandle.current().pid();
     }
 
     /**
-     * Adds a scheduler with its page and the API for redactions, before {@link Shell#listen}. It is
-     * to be started.
+     * Adds a scheduler with its page and the API for redactions, before {@link Shell#listen}. The
+     * caller starts it.
      */
     static BackendScheduler scheduler(
             Shell shell,
@@ -58,9 +58,9 @@ final class BlockCare {
     }
 
     /**
-     * A worker, which is to be added and started.
+     * Creates a worker, which the caller adds and starts.
      *
-     * @param timeToFinish how long the end of the process waits for a job that has begun
+     * @param timeToFinish how long a shutdown waits for a running job
      */
     static BackendWorker worker(
             Shell shell, BlockStore store, JobSource jobs, Duration timeToFinish) {

@@ -28,8 +28,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds everything in a configuration, and in the files that it names, that keeps its target from
- * starting. Asks the components themselves, and makes no connection, port or folder.
+ * Finds the errors in a configuration and its files that would prevent a start. It uses the
+ * components' own checks, and opens no connection or port and creates no folder.
  */
 final class ConfigurationCheck {
 
@@ -38,7 +38,7 @@ final class ConfigurationCheck {
     private final List<ConfigProblem> problems = new ArrayList<>();
     private final List<ConfigProblem> warnings = new ArrayList<>();
 
-    /** Something that fails if the configuration is wrong, with a message that names the key. */
+    /** A check that fails if the configuration is wrong, with a message that names the key. */
     private interface Attempt {
         void run() throws IOException;
     }
@@ -51,7 +51,7 @@ final class ConfigurationCheck {
     /**
      * Checks the configuration for its target.
      *
-     * @return what is likely a mistake in the files that it names
+     * @return warnings about the files that it names
      * @throws ConfigException with every problem and its place
      */
     static List<ConfigProblem> run(LoadedConfig loaded) {
@@ -172,7 +172,7 @@ final class ConfigurationCheck {
             if (!ProcessorSettings.NAMES.contains(processor)) {
                 warnings.add(
                         loaded.problem(
-                                "overrides.defaults.metrics_generator.processors: there is no %s; there are %s"
+                                "overrides.defaults.metrics_generator.processors: unknown processor %s; expected one of %s"
                                         .formatted(
                                                 processor,
                                                 String.join(", ", ProcessorSettings.NAMES))));

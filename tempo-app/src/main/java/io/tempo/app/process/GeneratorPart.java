@@ -17,11 +17,11 @@ final class GeneratorPart {
     private GeneratorPart() {}
 
     /**
-     * Lets a generator look at what a sink stores; before {@link Shell#listen}.
+     * Starts a generator that sees the spans stored in a sink; before {@link Shell#listen}.
      *
      * @param instanceSuffix see {@link MetricsGenerator#distinguishBy}
      * @return the sink to store to
-     * @throws IOException naming what of the configuration cannot be used
+     * @throws IOException naming the configuration key that cannot be used
      */
     static SpanSink tap(Shell shell, SpanSink store, String instanceSuffix) throws IOException {
         MetricsGenerator generator = start(shell);
@@ -32,9 +32,9 @@ final class GeneratorPart {
     }
 
     /**
-     * Starts a generator, and what sends its series; before {@link Shell#listen}.
+     * Starts a generator, and its remote write; before {@link Shell#listen}.
      *
-     * @throws IOException naming what of the configuration cannot be used
+     * @throws IOException naming the configuration key that cannot be used
      */
     static MetricsGenerator start(Shell shell) throws IOException {
         MetricsGenerator.check(shell.config());

@@ -14,12 +14,12 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Recent spans in this process' live-store. A mark has the ids of blocks that they are going to be
- * in, with commas between them.
+ * Recent spans in this process' live-store. A mark lists the ids of the blocks that will contain
+ * them, separated by commas.
  */
 final class LiveSpans implements RecentSpans {
 
-    /** By then the traces of the last flush have got all their spans, or the store had a rest. */
+    /** Time for the traces of the last flush to receive their remaining spans. */
     private static final Duration PAUSE = Duration.ofSeconds(10);
 
     private final LiveStore liveStore;
@@ -47,7 +47,7 @@ final class LiveSpans implements RecentSpans {
         if (liveStore.areStored(tenant, named)) {
             return true;
         }
-        // Traces that still got spans were carried over into the next block.
+        // Traces that were still receiving spans were carried over into the next block.
         if (isDue()) {
             flush();
         }

@@ -14,7 +14,7 @@ import java.util.OptionalLong;
 import java.util.StringJoiner;
 
 /**
- * Recent spans in the span log, which block-builders make blocks of. A mark has the end of each
+ * Recent spans in the span log, not yet written to blocks. A mark lists the end offset of each
  * partition: {@code 0:1234,1:987}.
  *
  * @param blockBuilders their consumer group
@@ -49,7 +49,7 @@ record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, Obj
     }
 
     private boolean isStored(SpanLogStatus.Partition partition, long end) throws IOException {
-        // Where the log is shorter, it is another one: the topic was made anew.
+        // A shorter log means that the topic was recreated.
         if (known(partition.begin(), partition) >= end || known(partition.end(), partition) < end) {
             return true;
         }
@@ -81,6 +81,6 @@ record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, Obj
         return offset.orElseThrow(
                 () ->
                         new IOException(
-                                "partition " + partition.id() + " has no leader that answers"));
+                                "partition " + partition.id() + " has no reachable leader"));
     }
 }

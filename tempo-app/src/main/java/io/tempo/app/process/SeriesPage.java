@@ -17,13 +17,13 @@ import io.tempo.metricsgen.scrape.ScrapePage;
 
 /**
  * {@code /generator/metrics}: the series of a tenant for a Prometheus server, and for people. With
- * several tenants, {@code X-Scope-OrgID} or the parameter {@code tenant} says whose.
+ * several tenants, {@code X-Scope-OrgID} or the parameter {@code tenant} selects one.
  */
 record SeriesPage(Shell shell, MetricsGenerator generator) implements HttpService {
 
     static final String PATH = "/generator/metrics";
 
-    /** Only servers that ask again and again send it. */
+    /** Prometheus sends this header with each scrape. */
     private static final String SCRAPES = "x-prometheus-scrape-timeout-seconds";
 
     @Override
