@@ -57,8 +57,9 @@ final class AccessTest {
                     .formatted(TRACE, Instant.now().getEpochSecond());
 
     /**
-     * What each route outside the receivers must require, by the first pattern that matches its method and path. This is
-     * independent of what the route declares, and a new route has to be added here.
+     * What each route outside the receivers must require, by the first pattern that matches its
+     * method and path. This is independent of what the route declares, and a new route has to be
+     * added here.
      */
     private static final List<Map.Entry<String, Access>> POLICY =
             List.of(
@@ -149,6 +150,10 @@ final class AccessTest {
     }
 
     private TempoProcess startAll(String yaml) throws Exception {
+        return startAll(yaml, "");
+    }
+
+    private TempoProcess startAll(String yaml, String moreJaegerProtocols) throws Exception {
         String base =
                 """
                 server: {http_listen_address: localhost, http_listen_port: 0,
@@ -157,13 +162,13 @@ final class AccessTest {
                   receivers:
                     otlp: {protocols: {http: {endpoint: "localhost:0"}, grpc: {endpoint: "localhost:0"}}}
                     zipkin: {endpoint: "localhost:0"}
-                    jaeger: {protocols: {thrift_http: {endpoint: "localhost:0"}, grpc: {endpoint: "localhost:0"}}}
+                    jaeger: {protocols: {%3$s thrift_http: {endpoint: "localhost:0"}, grpc: {endpoint: "localhost:0"}}}
                 query_frontend: {mcp_server: {enabled: true}}
                 live_store: {wal: {path: "%1$s/live-%2$d"}}
                 storage: {trace: {backend: local, local: {path: "%1$s/blocks"}}}
                 multitenancy_enabled: true
                 """
-                        .formatted(folder, processes.size());
+                        .formatted(folder, processes.size(), moreJaegerProtocols);
         TempoProcess process = TempoProcess.start(ConfigLoader.loadYaml("test.yaml", base + yaml));
         processes.put("all-" + processes.size(), process);
         return process;
@@ -200,7 +205,9 @@ final class AccessTest {
         sendAndFind(first, second);
         awaitAnswer(first, "/api/traces/" + TRACE, "reader");
         for (TempoProcess peer : processes.values()) {
-            assertThat(call(peer.httpPort(), HttpMethod.GET, "/metrics", "nobody", "").contentUtf8())
+            assertThat(
+                            call(peer.httpPort(), HttpMethod.GET, "/metrics", "nobody", "")
+                                    .contentUtf8())
                     .doesNotContain("tempo_auth_refused_requests");
         }
         assertThat(walk(first)).contains(Access.INTERNAL);
@@ -254,6 +261,8 @@ final class AccessTest {
 
     @Test
     void anIncompleteConfigurationDoesNotStartOpen() {
+        assertThatThrownBy(() -> startAll(auth, "thrift_compact: {endpoint: 'localhost:0'},"))
+                .hasMessageContaining("thrift_compact.tenant is required");
         assertThatThrownBy(() -> startAll("auth: {tokens_file: ''}"))
                 .hasMessageContaining("auth: expected tokens_file or oidc");
         assertThatThrownBy(() -> startAll("auth: {tokens_file: " + folder.resolve("none") + "}"))

@@ -13,8 +13,8 @@ import io.tempo.core.storage.blocks.BlockStore;
 import java.io.IOException;
 
 /**
- * {@code -target=backend-scheduler}: plans compactions for backend-workers and applies retention.
- * A standby scheduler is ready, too.
+ * {@code -target=backend-scheduler}: plans compactions for backend-workers and applies retention. A
+ * standby scheduler is ready, too.
  */
 final class BackendSchedulerProcess implements Composition {
 

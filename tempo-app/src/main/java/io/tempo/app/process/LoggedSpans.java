@@ -79,8 +79,6 @@ record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, Obj
     private static long known(OptionalLong offset, SpanLogStatus.Partition partition)
             throws IOException {
         return offset.orElseThrow(
-                () ->
-                        new IOException(
-                                "partition " + partition.id() + " has no reachable leader"));
+                () -> new IOException("partition " + partition.id() + " has no reachable leader"));
     }
 }
