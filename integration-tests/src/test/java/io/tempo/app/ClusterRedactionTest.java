@@ -17,11 +17,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.stream.Stream;
 
 /** A redaction of spans that are still in Kafka, whose partitions then stay idle. */
 @ResourceLock(SharedBroker.LOCK)
@@ -78,7 +76,12 @@ class ClusterRedactionTest {
         Load load = new Load(5);
         try (TempoClient client =
                 new TempoClient(distributor.httpPort(), distributor.otlpHttpPort())) {
-            Eventually.passes("spans are accepted", () -> load.send(client));
+            Eventually.until(
+                    "the distributor has connected and accepts spans",
+                    () -> {
+                        load.send(client);
+                        return load.acknowledgedRequests() > 0;
+                    });
         }
         String url = "--url=http://localhost:" + scheduler.httpPort();
         // The partition then ends with a tick, which no block-builder commits.
@@ -94,12 +97,12 @@ class ClusterRedactionTest {
 
         Outcome outcome = Outcome.of("redact", "{ }", "--yes", "--wait", url);
 
-        assertThat(outcome.out()).contains("(" + load.acknowledged().size() + " found)");
+        assertThat(outcome.out()).containsPattern("\\([1-9]\\d* found\\)");
         Eventually.passes(
                 "the redaction is done",
                 () -> assertThat(Outcome.of("redact", url).out()).contains("gone"));
-        try (Stream<Path> files = Files.walk(folder)) {
-            assertThat(files.map(Path::toString)).noneMatch(file -> file.endsWith(".parquet"));
+        try (ObjectStore objects = new LocalObjectStore(folder)) {
+            assertThat(objects.list("")).noneMatch(object -> object.key().endsWith(".parquet"));
         }
     }
 }

@@ -211,8 +211,7 @@ final class BuilderSession implements AutoCloseable {
         Duration wait = partition.postpone(describe(e), clock.millis());
         metrics.sectionFailures.increment();
         LOG.error(
-                "no blocks of the section of partition {} from offset {} on; it is tried again in"
-                        + " {} s: {}",
+                "building blocks of partition {} from offset {} failed, will retry in {} s: {}",
                 partition.number(),
                 partition.nextOffset(),
                 wait.toSeconds(),
@@ -364,9 +363,11 @@ final class BuilderSession implements AutoCloseable {
             metrics.ticks.increment();
         } catch (ExecutionException e) {
             throw new IOException(
-                    "the section could not be ended: " + e.getCause().getMessage(), e.getCause());
+                    "cannot write the record that ends the section: " + e.getCause().getMessage(),
+                    e.getCause());
         } catch (TimeoutException e) {
-            throw new IOException("the section could not be ended: Kafka does not answer", e);
+            throw new IOException(
+                    "cannot write the record that ends the section: Kafka does not answer", e);
         }
     }
 
@@ -410,8 +411,8 @@ final class BuilderSession implements AutoCloseable {
         OffsetAndMetadata committed = reader.committed(p.log());
         if (committed != null && committed.offset() >= end.offset() && !p.isIgnored(committed)) {
             LOG.warn(
-                    "{}: somebody else has made blocks of it; is there another block-builder with"
-                            + " this partition?",
+                    "{} was already committed by another process; check whether two "
+                            + "block-builders have this partition",
                     section);
             writer.takeBackCompacted(section, written);
             return;

@@ -129,7 +129,7 @@ final class OwnedPartition {
     /** Its leader did not say where it ends; gives when it is asked again. */
     Duration silent(long nowMillis) {
         silent = true;
-        return postpone("its leader does not answer, or it has none", nowMillis);
+        return postpone("it has no leader, or the leader does not answer", nowMillis);
     }
 
     /** Whether its leader is to be asked, or left alone for a while since it was silent. */

@@ -168,7 +168,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
             try {
                 partition.lastCommit(reader.keepCommitted(partition.log(), partition.lastCommit()));
             } catch (RetriableException | CommitFailedException | RebalanceInProgressException e) {
-                LOG.debug("partition {} is not committed again yet", partition.number(), e);
+                LOG.debug("cannot recommit partition {} yet", partition.number(), e);
             }
         }
     }
@@ -197,7 +197,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
             }
             Duration wait = partition.silent(clock.millis());
             LOG.warn(
-                    "no blocks of partition {}: {}; it is asked again in {} s",
+                    "cannot build blocks of partition {}: {}; will retry in {} s",
                     partition.number(),
                     partition.problem(),
                     wait.toSeconds());
@@ -230,7 +230,8 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         int number = partition.number();
         String topic = settings.kafka().topic();
         // Read first: a checkpoint follows its commit, so this group's is never the later one.
-        PartitionCheckpoint checkpoint = PartitionCheckpoint.read(objects, topic, number).orElse(null);
+        PartitionCheckpoint checkpoint =
+                PartitionCheckpoint.read(objects, topic, number).orElse(null);
         partition.checkpoint(checkpoint);
         OffsetAndMetadata committed = reader.committed(partition.log());
         // Without topic ids, the checkpoint may be of a topic that was deleted since.
@@ -265,7 +266,8 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
     void checkpoint(OwnedPartition partition, long idleEnd) throws IOException {
         long offset = partition.nextOffset();
         PartitionCheckpoint now =
-                new PartitionCheckpoint(admin.topic().toString(), offset, Math.max(offset, idleEnd));
+                new PartitionCheckpoint(
+                        admin.topic().toString(), offset, Math.max(offset, idleEnd));
         PartitionCheckpoint stored = partition.checkpoint();
         if (stored == null
                 || !stored.topicId().equals(now.topicId())
@@ -300,9 +302,8 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
                 known.map(said -> Instant.ofEpochMilli(said.atMillis())).orElse(Instant.EPOCH));
         if (ofAnother) {
             LOG.warn(
-                    "offset {} of partition {} was committed of topic {} with the id {}; it was"
-                            + " made anew since then, and is {} now: its blocks are made from its"
-                            + " beginning on",
+                    "ignoring committed offset {} of partition {}: topic {} had the id "
+                            + "{} and was recreated as {}; reading from the beginning",
                     committed.offset(),
                     number,
                     settings.kafka().topic(),
@@ -310,7 +311,11 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
                     admin.topic());
             partition.ignored(committed);
         }
-        LOG.info("partition {} of {} from offset {} on", number, settings.kafka().topic(), next);
+        LOG.info(
+                "consuming partition {} of {} from offset {}",
+                number,
+                settings.kafka().topic(),
+                next);
     }
 
     private Optional<Long> beginning(OwnedPartition partition) throws InterruptedException {
@@ -343,15 +348,15 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         }
         long next = from.get();
         LOG.error(
-                "the next section of partition {} would begin at offset {}, but the log ends at {}:"
-                        + " {}; it is read from offset {} on",
+                "the next section of partition {} should begin at offset {}, but the "
+                        + "log ends at {}: {}; resuming at offset {}",
                 partition.number(),
                 partition.nextOffset(),
                 end,
                 ofThis
-                        ? "its brokers have lost records, and what was written to it since may not"
-                                + " be in blocks"
-                        : "what is committed is not of this topic",
+                        ? "the brokers have lost records, and records written since may"
+                                  + " be missing from blocks"
+                        : "the committed offset belongs to another topic",
                 next);
         partition.ignored(committed);
         partition.reset(new OffsetAndMetadata(next), times(next, Optional.empty()));
@@ -414,9 +419,8 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
             return true; // none of what was lost is in blocks: the section is read again
         }
         LOG.error(
-                "the brokers have lost records of partition {} from offset {} on, which are in"
-                    + " blocks up to offset {}; what was written in their place is read from there"
-                    + " on",
+                "partition {} was truncated at offset {}, but is in blocks up to offset"
+                        + " {}; resuming at the truncation point",
                 partition.number(),
                 diverges.offset(),
                 partition.nextOffset());
@@ -439,9 +443,8 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         if (first > partition.idleEnd()) {
             metrics.deletedRecords.increment(Math.max(0, first - partition.nextOffset()));
             LOG.error(
-                    "the next record of partition {} that is not in blocks had offset {}, but the"
-                        + " log begins at {} now: what is between is lost to blocks; the topic's"
-                        + " retention is too short",
+                    "data loss in partition {}: Kafka deleted the records from offset "
+                            + "{} to {} before they were in blocks; raise the topic's retention",
                     partition.number(),
                     partition.nextOffset(),
                     first);

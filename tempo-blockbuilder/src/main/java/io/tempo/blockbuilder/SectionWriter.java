@@ -94,7 +94,7 @@ final class SectionWriter {
         TenantId tenant = spans.tenant();
         UUID id = section.blockId(tenant);
         if (isThere(section, end, tenant, id)) {
-            log.info("block {} of {} ({}) is there already", id, tenant, section);
+            log.info("block {} of {} ({}) already exists", id, tenant, section);
             return false;
         }
         store.objects().put(flag(tenant, id), Long.toString(end).getBytes(StandardCharsets.UTF_8));
@@ -154,7 +154,7 @@ final class SectionWriter {
         }
         // The size of sections was changed before the offset was committed.
         log.warn(
-                "block {} of {} ({}) ends at offset {} and should end at {}: it is written anew",
+                "block {} of {} ({}) ends at offset {} and should end at {}; rewriting it",
                 id,
                 tenant,
                 section,

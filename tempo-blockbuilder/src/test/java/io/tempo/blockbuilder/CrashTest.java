@@ -329,7 +329,8 @@ class CrashTest {
         Map<String, String> files = new HashMap<>();
         try (var paths = Files.walk(root)) {
             for (Path path : paths.filter(Files::isRegularFile).toList()) {
-                if (path.toString().contains("/.tmp/")) {
+                // A checkpoint also depends on whether the idle end of the log was seen yet.
+                if (path.toString().contains("/.tmp/") || path.getParent().equals(root)) {
                     continue;
                 }
                 files.put(

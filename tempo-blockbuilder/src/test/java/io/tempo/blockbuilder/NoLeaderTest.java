@@ -24,7 +24,7 @@ class NoLeaderTest {
                     .startOf(
                             TestBuilder.size().cycleOf(System.currentTimeMillis() - 2 * 3_600_000));
 
-    private static final String SILENT = "partition 1: its leader does not answer";
+    private static final String SILENT = "partition 1: it has no leader";
 
     @TempDir private Path blocks;
 

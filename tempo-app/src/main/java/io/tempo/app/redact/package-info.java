@@ -1,2 +1,2 @@
-/** {@code tempo redact}: has traces removed for good, and says how far that is. */
+/** {@code tempo redact}: submits redactions and shows their progress. */
 package io.tempo.app.redact;

@@ -4,34 +4,33 @@ import io.tempo.core.block.BlockMeta;
 
 import java.util.UUID;
 
-/** What has become of a {@link BlockJob}. */
+/** The outcome of a {@link BlockJob}. */
 public sealed interface BlockJobResult {
 
     /**
-     * The new block is written, and waits to be published.
+     * The new block is written and waits to be published.
      *
-     * @param output what its {@code meta.json} is to say; null if no trace stays, so that there is
-     *     no block
+     * @param output the content of its {@code meta.json}; null if no trace is left
      */
     record Rewritten(BlockMeta output) implements BlockJobResult {}
 
     /**
-     * No block was written: nothing is to be dropped, or traces were only to be counted.
+     * No block was written: there was nothing to drop, or the job only counts or searches.
      *
-     * @param found how many traces are to be dropped
+     * @param found the number of matching traces
      */
     record Unchanged(long found) implements BlockJobResult {}
 
     /**
-     * An input cannot be read. The others are not to blame.
+     * One input is unreadable.
      *
-     * @param reason names the object, and says what is wrong with it
+     * @param reason names the object and the damage
      */
     record Damaged(UUID input, String reason) implements BlockJobResult {}
 
-    /** Something else went wrong, and may not the next time. */
+    /** Another failure, which may be transient. */
     record Failed(String reason) implements BlockJobResult {}
 
-    /** The worker stops before the job is done. */
+    /** The worker was stopped before the job was done. */
     record Returned() implements BlockJobResult {}
 }

@@ -10,21 +10,21 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Traces whose time is over. The first rule decides whose query finds a trace.
+ * Traces whose retention has ended. The first rule that matches a trace decides.
  *
- * @param others whether traces are expired that no rule is about
+ * @param others whether traces that match no rule are expired
  */
 public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceChoice {
 
     /**
-     * What holds for the traces that a query finds.
+     * A rule for the traces that a query finds.
      *
      * @param query TraceQL that finds spans
-     * @param expired whether the traces are left out
+     * @param expired whether the traces are dropped
      */
     public record Rule(String query, boolean expired) {}
 
-    /** Takes rules that were checked where they were configured. */
+    /** Takes rules that the configuration has validated. */
     public ExpiredTraces {
         rules = List.copyOf(rules);
     }

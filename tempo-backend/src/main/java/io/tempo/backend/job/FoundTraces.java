@@ -10,9 +10,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Traces that searches have found before: all parts of them, whatever these are like.
+ * All parts of the traces that earlier searches have found.
  *
- * @param lists the searches' {@linkplain BlockJob#output outputs}, where the ids are
+ * @param lists the {@linkplain BlockJob#output outputs} of those searches
  */
 public record FoundTraces(List<UUID> lists) implements TraceChoice {
 

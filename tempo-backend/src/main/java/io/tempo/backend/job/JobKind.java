@@ -2,13 +2,13 @@ package io.tempo.backend.job;
 
 import java.util.Locale;
 
-/** Why blocks are rewritten. */
+/** The purpose of a job. */
 public enum JobKind {
     /** Several blocks become one. */
     COMPACTION,
-    /** Traces go that were kept long enough. */
+    /** Drops expired traces. */
     RETENTION,
-    /** Traces go that somebody wants gone. */
+    /** Finds or drops the traces of a redaction. */
     REDACTION;
 
     /** The name in sentences: {@code compaction}. */

@@ -8,16 +8,15 @@ import java.util.UUID;
 /** A scheduler as its workers see it. Thread-safe. */
 public interface JobSource {
 
-    /** How often a worker says that it lives. */
+    /** The interval of a worker's heartbeats. */
     Duration SIGN_OF_LIFE = Duration.ofSeconds(20);
 
     /**
-     * Takes a job. Its worker has to ask every {@link #SIGN_OF_LIFE} whether it {@linkplain
-     * #isWanted is still wanted}.
+     * Takes a job. The worker must call {@link #isWanted} every {@link #SIGN_OF_LIFE}.
      *
-     * @param worker names the worker; no other one has the name
-     * @return empty if there is nothing to do now
-     * @throws IOException if the scheduler cannot be asked, or cannot give out jobs now
+     * @param worker the worker's unique name
+     * @return empty if there is no job now
+     * @throws IOException if the scheduler is unreachable or cannot assign jobs
      */
     Optional<BlockJob> next(String worker) throws IOException;
 
@@ -27,18 +26,17 @@ public interface JobSource {
     }
 
     /**
-     * Whether a job is worth going on with. Asking shows that its worker lives.
+     * Whether the worker should continue a job. The call is also its heartbeat.
      *
-     * @throws IOException if the scheduler cannot be asked; it may still want the job
+     * @throws IOException if the scheduler is unreachable; the job may still be wanted
      */
     boolean isWanted(UUID job) throws IOException;
 
     /**
-     * Ends a job. May be called again if it is not known whether the scheduler has heard it.
+     * Ends a job. May be repeated if the outcome of the call is unknown.
      *
-     * @return false if the scheduler has given up the job in the meantime: what was written is of
-     *     no use then
-     * @throws IOException if the scheduler cannot be told, or cannot note it, now
+     * @return false if the scheduler has given up the job and discards its result
+     * @throws IOException if the scheduler is unreachable or cannot store the result
      */
     boolean report(UUID job, BlockJobResult result) throws IOException;
 }

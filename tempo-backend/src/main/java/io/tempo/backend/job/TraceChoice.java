@@ -7,20 +7,20 @@ import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
 
-/** Says which traces are left out when blocks are rewritten. Immutable. */
+/** Selects the traces that a job drops, counts or searches for. Immutable. */
 public sealed interface TraceChoice permits TraceSelector, ExpiredTraces, FoundTraces {
 
-    /** Reads what a search has found. */
+    /** Reads the trace lists of searches. */
     interface Lists {
-        /** The ids of the list, as far as the job's blocks may have them. */
+        /** The ids of the list that the job's blocks may contain. */
         List<TraceId> read(UUID list) throws IOException;
     }
 
     /**
-     * A filter that drops them; another one for each thread.
+     * A filter for these traces; use one for each thread.
      *
      * @throws IOException if a list cannot be read
-     * @throws IllegalArgumentException if a query is not understood
+     * @throws IllegalArgumentException if a query is invalid
      */
     DropFilter filter(Lists lists) throws IOException;
 }

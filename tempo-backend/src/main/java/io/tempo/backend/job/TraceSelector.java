@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Traces that are to go: those with some ids, or those that a query finds. Immutable.
+ * The traces of a redaction, by ids or by a query. Immutable.
  *
  * @param traceIds empty if there is a query
  * @param query TraceQL that finds spans; null if there are ids
@@ -28,13 +28,13 @@ import java.util.Set;
 public record TraceSelector(List<TraceId> traceIds, String query, Instant from, Instant to)
         implements TraceChoice {
 
-    /** More ids have to come in several selectors. */
+    /** The limit of ids in one selector. */
     public static final int MOST_TRACE_IDS = 10_000;
 
     /**
-     * Checks all but the query.
+     * Validates everything except the query.
      *
-     * @throws IllegalArgumentException saying what is wrong
+     * @throws IllegalArgumentException if the selector is invalid
      */
     public TraceSelector {
         traceIds = List.copyOf(traceIds);
@@ -45,18 +45,18 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
         }
         if (traceIds.size() > MOST_TRACE_IDS) {
             throw new IllegalArgumentException(
-                    "%d trace ids are too many at once: at most %d"
+                    "too many trace ids: found %d, the limit is %d"
                             .formatted(traceIds.size(), MOST_TRACE_IDS));
         }
         if (from != null && to != null && to.isBefore(from)) {
-            throw new IllegalArgumentException("it ends at " + to + ", before it begins: " + from);
+            throw new IllegalArgumentException("end is " + to + ", which is before start: " + from);
         }
     }
 
     /**
-     * Checks the query, if there is one. Another version may have accepted what this one does not.
+     * Validates the query, if there is one. Another version may have accepted it.
      *
-     * @throws IllegalArgumentException saying what is wrong with it
+     * @throws IllegalArgumentException if it is invalid
      */
     public void checkQuery() {
         if (query != null) {
@@ -67,7 +67,7 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
     /**
      * Parses a query that finds spans.
      *
-     * @throws IllegalArgumentException saying what is wrong with it
+     * @throws IllegalArgumentException if it is invalid or a metrics query
      */
     static Query parse(String query) {
         Query parsed;

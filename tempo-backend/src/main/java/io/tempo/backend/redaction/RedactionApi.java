@@ -24,8 +24,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * {@code POST /api/redactions} asks for traces to be gone, {@code GET /api/redactions} and {@code
- * GET /api/redactions/{id}} say how far that is. Errors are plain text.
+ * {@code POST /api/redactions} submits a redaction; {@code GET /api/redactions} and {@code GET
+ * /api/redactions/{id}} report progress. Errors are plain text.
  */
 public final class RedactionApi {
 

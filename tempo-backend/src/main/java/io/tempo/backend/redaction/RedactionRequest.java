@@ -23,9 +23,9 @@ record RedactionRequest(TraceSelector traces, boolean dryRun) {
     private static final JsonMapper JSON = new JsonMapper();
 
     /**
-     * Reads a body.
+     * Parses a body.
      *
-     * @throws IllegalArgumentException saying what is wrong
+     * @throws IllegalArgumentException if it is invalid
      */
     static RedactionRequest parse(byte[] body) {
         JsonNode json;
@@ -34,7 +34,7 @@ record RedactionRequest(TraceSelector traces, boolean dryRun) {
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException("the body: " + JsonProblem.of(e), e);
         } catch (IOException e) {
-            throw new IllegalArgumentException("the body is no JSON", e);
+            throw new IllegalArgumentException("the body is not JSON", e);
         }
         if (!json.isObject()) {
             throw new IllegalArgumentException(
@@ -74,7 +74,7 @@ record RedactionRequest(TraceSelector traces, boolean dryRun) {
     private static String text(JsonNode json, String key) {
         JsonNode value = json.get(key);
         if (!value.isTextual()) {
-            throw new IllegalArgumentException(key + ": expected a text, got " + value);
+            throw new IllegalArgumentException(key + ": expected a string, got " + value);
         }
         return value.asText();
     }

@@ -1,5 +1,5 @@
 /**
- * Traces that somebody wants gone, and how far that is. What is asked for lies in the state that
- * the processes share; whoever has the lease of the backend-scheduler sees to it.
+ * Redaction requests, their progress, and their HTTP and gRPC APIs. Requests are stored in the
+ * shared state, and the scheduler that holds the lease carries them out.
  */
 package io.tempo.backend.redaction;

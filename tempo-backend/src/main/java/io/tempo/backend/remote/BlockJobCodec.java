@@ -32,7 +32,7 @@ import java.util.UUID;
 /** Jobs and their results as messages. */
 final class BlockJobCodec {
 
-    /** Of the messages; workers and schedulers of another one do not understand each other. */
+    /** The protocol version; workers and schedulers must have the same. */
     static final int PROTOCOL = 2;
 
     private BlockJobCodec() {}
@@ -162,7 +162,9 @@ final class BlockJobCodec {
     }
 
     /**
-     * @throws IOException if it is no job of this project's schedulers
+     * Decodes a job.
+     *
+     * @throws IOException if it is malformed or comes from Tempo's scheduler
      */
     static BlockJob decode(NextJobResponse job) throws IOException {
         if (!job.hasRewrite()) {
@@ -203,7 +205,7 @@ final class BlockJobCodec {
 
     // ---- results ----
 
-    /** What a worker says that has not finished. */
+    /** The heartbeat of a running job. */
     static UpdateJobStatusRequest running(UUID job) {
         return update(job, JobStatus.JOB_STATUS_RUNNING).build();
     }
@@ -237,10 +239,9 @@ final class BlockJobCodec {
     }
 
     /**
-     * The result of a job that succeeded or failed.
+     * Decodes the result of a finished job.
      *
-     * @throws IOException if it cannot be understood
-     * @throws IllegalArgumentException likewise
+     * @throws IOException or {@link IllegalArgumentException}, if it is malformed
      */
     static BlockJobResult decode(UpdateJobStatusRequest update) throws IOException {
         if (update.hasFound()) {

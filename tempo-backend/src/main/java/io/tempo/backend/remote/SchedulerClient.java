@@ -27,8 +27,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * The worker's side. A host name may stand for several schedulers, of which one works: they are
- * asked in turn. Thread-safe.
+ * The worker's gRPC client. A host name may resolve to several schedulers, of which one is active;
+ * they are tried in turn. Thread-safe.
  */
 public final class SchedulerClient implements JobSource, AutoCloseable {
 
@@ -46,11 +46,11 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
     }
 
     /**
-     * A client of the scheduler, which need not be there yet.
+     * Creates a client without connecting.
      *
      * @param address the value of {@code backend_worker.backend_scheduler_addr}
-     * @throws IllegalArgumentException if it is no host and port
-     * @throws IOException naming the key of a certificate or key that cannot be used
+     * @throws IllegalArgumentException if it is not host:port
+     * @throws IOException naming the configuration key of an unusable certificate or private key
      */
     public static SchedulerClient open(String address, GrpcClientConfig client, InternalToken token)
             throws IOException {
@@ -60,9 +60,9 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
     }
 
     /**
-     * Checks an address without looking it up.
+     * Validates an address without resolving it.
      *
-     * @throws IllegalArgumentException naming the key, if it is no host and port
+     * @throws IllegalArgumentException naming the key, if it is not host:port
      */
     public static void check(String address) {
         endpoint(address);

@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 
-/** The scheduler's side: answers workers that call. Thread-safe. */
+/** The scheduler's gRPC service for workers. Thread-safe. */
 public final class SchedulerServer {
 
     private final JobSource jobs;
@@ -34,7 +34,7 @@ public final class SchedulerServer {
         this.works = works;
     }
 
-    /** What is asked of the scheduler. */
+    /** A call to the scheduler. */
     private interface Answer<T> {
         T get() throws IOException;
     }
@@ -42,7 +42,7 @@ public final class SchedulerServer {
     /**
      * Adds the service to a server.
      *
-     * @param works whether the scheduler gives out jobs; workers try another one if not
+     * @param works whether the scheduler is active; if not, workers try another one
      */
     public static void register(ServerBuilder server, JobSource jobs, BooleanSupplier works) {
         SchedulerServer calls = new SchedulerServer(jobs, works);
@@ -59,7 +59,7 @@ public final class SchedulerServer {
         server.service(
                 GrpcService.builder()
                         .addService(service)
-                        // Components speak nothing else.
+                        // Workers use only protobuf.
                         .supportedSerializationFormats(GrpcSerializationFormats.PROTO)
                         .useBlockingTaskExecutor(true)
                         .build(),
@@ -107,7 +107,7 @@ public final class SchedulerServer {
         T message;
         try {
             if (!works.getAsBoolean()) {
-                throw new IOException("another backend-scheduler looks after the blocks");
+                throw new IOException("another backend-scheduler holds the lease");
             }
             message = answer.get();
         } catch (IOException e) {

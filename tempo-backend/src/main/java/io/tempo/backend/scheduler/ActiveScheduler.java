@@ -25,19 +25,18 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Gives out jobs and takes their results, as long as this process has the lease. Thread-safe.
+ * Assigns jobs and takes their results while this process holds the lease. Thread-safe.
  *
- * <p>Who has which job, and what becomes of blocks, is in the {@link Ledger} before anything is
- * done that follows from it.
+ * <p>Assignments and commits are stored in the {@link Ledger} before they take effect.
  */
 final class ActiveScheduler {
 
     private static final Logger LOG = LoggerFactory.getLogger(ActiveScheduler.class);
 
-    /** A worker that has been silent for as long is taken to have ended. */
+    /** A worker without a heartbeat for this long counts as dead. */
     static final Duration SILENCE = JobSource.SIGN_OF_LIFE.multipliedBy(5);
 
-    /** Older flags were left behind by whoever wrote the block. */
+    /** Older no-compact flags were left behind by a crashed block-builder. */
     private static final Duration FLAGS_COUNT = Duration.ofDays(1);
 
     private final Ledger ledger;
@@ -53,7 +52,7 @@ final class ActiveScheduler {
     private final DiskSpace disk;
     private volatile boolean ready;
 
-    /** When the worker of a job was last heard of; none for jobs that the last holder gave out. */
+    /** The last heartbeat of each job; none for jobs that the previous lease holder assigned. */
     private final Map<UUID, Long> heardOf = new ConcurrentHashMap<>();
 
     ActiveScheduler(
@@ -93,7 +92,7 @@ final class ActiveScheduler {
         return ready;
     }
 
-    /** From now on there are jobs, or none: only while nobody else can have changed the blocks. */
+    /** Enables or disables jobs. Enable them only with an up-to-date block list. */
     void setReady(boolean value) {
         ready = value;
     }
@@ -103,7 +102,7 @@ final class ActiveScheduler {
     /**
      * As {@link JobSource#next}.
      *
-     * @throws IOException if it cannot be written down who does the job
+     * @throws IOException if the assignment cannot be stored
      */
     synchronized Optional<BlockJob> next(String worker) throws IOException {
         if (!ready) {
@@ -167,11 +166,11 @@ final class ActiveScheduler {
         ledger.change(state -> state.with(running));
         heardOf.put(job.id(), context.time().nanos());
         context.metrics().created(running);
-        LOG.debug("worker {} has {}", worker, running);
+        LOG.debug("assigned to worker {}: {}", worker, running);
         return job;
     }
 
-    /** Whether blocks are still there, and may be replaced. */
+    /** Whether blocks still exist and may be replaced. */
     private boolean isFree(TenantId tenant, List<BlockMeta> blocks, JobKind kind)
             throws IOException {
         Set<UUID> busy = ledger.state().busy();
@@ -196,7 +195,7 @@ final class ActiveScheduler {
         return false;
     }
 
-    /** Whether a block-builder may still write the block anew. */
+    /** Whether a block-builder may still overwrite the block. */
     private boolean isFlagged(TenantId tenant, UUID block) throws IOException {
         String flag = BlockStore.key(tenant, block, BlockStore.NO_COMPACT_FLAG);
         try {
@@ -244,7 +243,7 @@ final class ActiveScheduler {
         return true;
     }
 
-    /** Writes a commit down; empty if the job's result is of no use. */
+    /** Stores a commit; empty if the job's result is unusable. */
     private Optional<Commit> begin(Commit commit) throws IOException {
         RunningJob job = commit.job();
         BlockMeta block = commit.block();
@@ -257,7 +256,7 @@ final class ActiveScheduler {
         }
         for (UUID input : job.inputs()) {
             if (!exists(job.tenant(), input, job.kind())) {
-                fail(job, List.of(), "block " + input + " has vanished in the meantime");
+                fail(job, List.of(), "block " + input + " no longer exists");
                 return Optional.empty();
             }
         }
@@ -314,7 +313,8 @@ final class ActiveScheduler {
             }
         } catch (IOException e) {
             LOG.warn(
-                    "a block of tenant {} takes the place of {} others a little later: {}",
+                    "committing a block of tenant {} that replaces {} others failed, will retry:"
+                            + " {}",
                     commit.job().tenant(),
                     commit.job().inputs().size(),
                     e.getMessage());
@@ -335,9 +335,9 @@ final class ActiveScheduler {
     }
 
     /**
-     * Ends a job that has failed.
+     * Ends a failed job.
      *
-     * @param blamed blocks that stay out of jobs for a while
+     * @param blamed blocks to exclude from jobs for a while
      */
     private void fail(RunningJob job, List<UUID> blamed, String reason) throws IOException {
         Instant now = context.time().now();
@@ -356,7 +356,8 @@ final class ActiveScheduler {
                 reason);
         for (BlockFailure failure : failures) {
             LOG.warn(
-                    "block {} of tenant {} is left as it is until {}; queries read it all the same",
+                    "block {} of tenant {} is excluded from compaction until {}; queries still read"
+                            + " it",
                     failure.block(),
                     failure.tenant(),
                     failure.until());
@@ -374,7 +375,7 @@ final class ActiveScheduler {
 
     // ---- now and then ----
 
-    /** Gives up jobs whose workers are gone, and finishes what could not be finished before. */
+    /** Gives up the jobs of dead workers, and retries unfinished commits. */
     void maintain() throws IOException {
         if (ledger.state().retention().since() == null) {
             spareBlocksBefore(context.time().now());
@@ -401,6 +402,11 @@ final class ActiveScheduler {
         redactions.maintain();
     }
 
+    /** Shows in the open redactions why they are paused. */
+    void pauseRedactions(String reason) throws IOException {
+        redactions.showObstacle(reason);
+    }
+
     /** Deletes blocks if the disk is nearly full. */
     void makeRoom() throws IOException {
         disk.makeRoom();
@@ -420,7 +426,7 @@ final class ActiveScheduler {
         Instant oldest = context.time().now().minus(context.settings().deadJobTimeout());
         for (RunningJob job : ledger.state().jobs()) {
             if (context.time().hasPassed(SILENCE, heardOf.getOrDefault(job.id(), since))) {
-                fail(job, job.inputs(), "worker " + job.worker() + " does not answer any more");
+                fail(job, job.inputs(), "worker " + job.worker() + " stopped sending heartbeats");
             } else if (job.began().isBefore(oldest)) {
                 fail(
                         job,

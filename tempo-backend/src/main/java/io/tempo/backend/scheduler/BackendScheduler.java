@@ -42,14 +42,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Looks after the blocks of a store: has small ones merged into large ones.
+ * Schedules compaction, retention and redaction for the blocks of a store.
  *
- * <p>Of all schedulers of a store one works, which has the lease of {@value #STATE}; the others
- * wait to take over. Thread-safe.
+ * <p>Only the scheduler that holds the lease of {@value #STATE} is active; the others are standbys.
+ * Thread-safe.
  */
 public final class BackendScheduler implements JobSource, AutoCloseable {
 
-    /** The object with the lease, and with what the next holder must know. */
+    /** The object with the lease and the state that the next holder resumes from. */
     public static final String STATE = "backend-scheduler.json";
 
     private static final Logger LOG = LoggerFactory.getLogger(BackendScheduler.class);
@@ -60,7 +60,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     private static final Duration DISK_WATCH = Duration.ofSeconds(2);
 
     private static final String PAUSED =
-            "Tempo's own backend-scheduler looks after them, as it has just written "
+            "Tempo's own backend-scheduler is running; it has recently written "
                     + TempoScheduler.STATE;
 
     private final SchedulerContext context;
@@ -75,10 +75,10 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     /** Null while another process has the lease, or may have it. */
     private volatile ActiveScheduler active;
 
-    /** Whether another system does what this one would. */
+    /** Whether Tempo's own scheduler is working on the store. */
     private volatile boolean paused;
 
-    /** Why the lease could not be had last; "" if nothing was wrong. */
+    /** The last error in acquiring or renewing the lease; "" if there was none. */
     private volatile String problem = "";
 
     /** When this process last reported to the lease holder; for the maintenance thread. */
@@ -94,13 +94,13 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     }
 
     /**
-     * A scheduler that does nothing before it is {@linkplain #start started}.
+     * Creates a scheduler, which is idle until it is {@linkplain #start started}.
      *
-     * @param name of this process, for people
-     * @param blocks of the store; others poll it
-     * @param refresh polls it at once
-     * @param policy of each tenant, asked again and again
-     * @param recent spans that are in no block of the store yet
+     * @param name of this process in logs and on the status page
+     * @param blocks of the store; the caller keeps polling it
+     * @param refresh polls the blocks at once
+     * @param policy of each tenant; not cached
+     * @param recent spans that are not in stored blocks yet
      */
     public BackendScheduler(
             Config config,
@@ -158,7 +158,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                 Thread.ofPlatform().daemon().name(name).factory());
     }
 
-    /** Begins to work once no other process does. */
+    /** Starts competing for the lease, and works once it has it. */
     public void start() {
         every(
                 leaseKeeper,
@@ -190,7 +190,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                         TimeUnit.MILLISECONDS);
     }
 
-    /** Whether this process is the one that looks after the blocks. */
+    /** Whether this process holds the lease. */
     public boolean isActive() {
         return active != null;
     }
@@ -219,17 +219,17 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         } catch (LeaseLostException e) {
             active = null;
             context.metrics().idle();
-            LOG.warn("another process looks after the blocks now: {}", e.getMessage());
+            LOG.warn("lost the backend-scheduler lease, now on standby: {}", e.getMessage());
         } catch (IOException e) {
             warnOnce(e);
         }
     }
 
-    /** It is tried again every few seconds. */
+    /** Logs each distinct error once, since the lease is retried every few seconds. */
     private void warnOnce(IOException e) {
         String reason = String.valueOf(e.getMessage());
         if (!problem.equals(reason)) {
-            LOG.warn("blocks are not looked after, since {} cannot be used: {}", STATE, reason);
+            LOG.warn("compaction and retention are not running: cannot use {}: {}", STATE, reason);
         }
         problem = reason;
     }
@@ -237,7 +237,9 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     private void takeOver(Lease lease) throws IOException {
         try {
             active = new ActiveScheduler(new Ledger(lease), context, finished, local, refresh);
-            LOG.info("this process looks after the blocks from now on");
+            LOG.info(
+                    "acquired the backend-scheduler lease; this process now runs compaction and"
+                            + " retention");
         } catch (IOException e) {
             lease.close();
             throw e;
@@ -256,6 +258,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
             }
             if (isTempoAtWork(now)) {
                 now.setReady(false);
+                now.pauseRedactions(PAUSED);
             } else if (!now.isReady()) {
                 refresh.run();
                 now.setReady(true);
@@ -264,7 +267,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                 now.retain();
             }
         } catch (IOException e) {
-            LOG.warn("looking after the blocks goes on later: {}", e.getMessage());
+            LOG.warn("block maintenance failed, will retry: {}", e.getMessage());
         }
     }
 
@@ -300,14 +303,15 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         }
     }
 
-    /** Lets go of blocks before spans have to be refused, since there is no room for them. */
+    /** Frees disk space before the live-store has to refuse spans. */
     void watchDisk() {
         ActiveScheduler now = active;
         if (now != null && now.isReady()) {
             try {
                 now.makeRoom();
             } catch (IOException e) {
-                LOG.warn("the disk of the blocks may be full: {}", e.getMessage());
+                LOG.warn(
+                        "cannot check or free space on the disk of the blocks: {}", e.getMessage());
             }
         }
     }
@@ -322,7 +326,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
             now.spareBlocksBefore(seen.get());
         }
         if (paused && !before) {
-            LOG.warn("blocks are left as they are: {}", PAUSED);
+            LOG.warn("compaction and retention are paused: {}", PAUSED);
         }
         return paused;
     }
@@ -355,7 +359,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     private ActiveScheduler active() throws IOException {
         ActiveScheduler now = active;
         if (now == null) {
-            throw new IOException("this process does not look after the blocks, or not any more");
+            throw new IOException("this backend-scheduler does not hold the lease");
         }
         return now;
     }
@@ -402,27 +406,28 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                                         ctx.blockingTaskExecutor()));
     }
 
-    /** What is going on, as text. */
+    /** The text of the status page. */
     public String status() {
         ActiveScheduler now = active;
         if (now != null) {
-            return (paused ? "Blocks are left as they are: " + PAUSED + "\n\n" : "") + now.status();
+            return (paused ? "Compaction and retention are paused: " + PAUSED + "\n\n" : "")
+                    + now.status();
         }
         try {
-            return "Another process looks after the blocks: "
+            return "On standby. The active backend-scheduler is: "
                     + shared.currentHolder().orElse("none yet")
                     + "\n";
         } catch (IOException e) {
-            return "Nobody knows who looks after the blocks: " + e.getMessage() + "\n";
+            return "Cannot determine the active backend-scheduler: " + e.getMessage() + "\n";
         }
     }
 
-    /** Ends what it does to blocks, and lets another process take over. */
+    /** Stops all work and releases the lease. */
     @Override
     public void close() {
         maintainer.shutdownNow();
         leaseKeeper.shutdownNow();
-        ThreadPools.awaitEnd(maintainer, LOG, "a change of blocks");
+        ThreadPools.awaitEnd(maintainer, LOG, "block maintenance");
         ThreadPools.awaitEnd(leaseKeeper, LOG, "a renewal of the lease");
         deregister();
         ActiveScheduler last = active;

@@ -8,8 +8,8 @@ import java.time.Instant;
 import java.util.UUID;
 
 /**
- * A job with a block has failed: the block stays out of jobs for a while, longer each time. Queries
- * read it all the same.
+ * A block whose job has failed. It is excluded from jobs with exponential back-off; queries still
+ * read it.
  *
  * @param failures in a row
  */
@@ -30,12 +30,12 @@ record BlockFailure(TenantId tenant, UUID block, int failures, Instant until, St
         return new BlockFailure(tenant, block, failures, now.plus(WAITS.after(failures)), reason);
     }
 
-    /** Whether jobs leave the block alone; also false once the clock has been set back. */
+    /** Whether the block is excluded from jobs; false if the clock was set back too far. */
     boolean setsAside(Instant now) {
         return now.isBefore(until) && !now.isBefore(until.minus(LONGEST));
     }
 
-    /** Whether a job with the block would have failed again by now, if it were still there. */
+    /** Whether the entry is stale: a block that still existed would have failed again by now. */
     boolean isForgotten(Instant now) {
         return now.isAfter(until.plus(LONGEST));
     }

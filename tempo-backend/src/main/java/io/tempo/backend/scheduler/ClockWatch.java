@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Notices that somebody has set the clock. What is old is not known then: a clock that is a year
- * fast for a minute must not cost a year of data. Thread-safe.
+ * Detects jumps of the wall clock. A clock that is a year fast for a minute must not cost a year of
+ * data. Thread-safe.
  */
 final class ClockWatch {
 
@@ -28,14 +28,14 @@ final class ClockWatch {
         this.lastNanos = time.nanos();
     }
 
-    /** Whether the clock has gone on evenly for the last hour, or since the start. */
+    /** Whether the clock has not jumped in the last hour, or since the start. */
     synchronized boolean isSteady() {
         Instant now = time.now();
         long nanos = time.nanos();
         Duration jump = Duration.between(last.plusNanos(nanos - lastNanos), now);
         if (jump.abs().compareTo(TOLERANCE) > 0) {
             LOG.warn(
-                    "the clock was set from {} to {}: no blocks are deleted for an hour",
+                    "the clock jumped from {} to {}; retention by age is paused for an hour",
                     now.minus(jump),
                     now);
             distrusted = true;

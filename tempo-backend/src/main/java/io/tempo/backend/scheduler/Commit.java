@@ -3,8 +3,8 @@ package io.tempo.backend.scheduler;
 import io.tempo.core.block.BlockMeta;
 
 /**
- * The result of a job, which is to take the place of the job's inputs.
+ * The result of a job, which is about to replace the job's inputs.
  *
- * @param block null if nothing takes their place
+ * @param block null if nothing replaces them
  */
 record Commit(RunningJob job, BlockMeta block) {}

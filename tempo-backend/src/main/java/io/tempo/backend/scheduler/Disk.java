@@ -5,14 +5,14 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What the disk that has the blocks has room for. */
+/** The capacity of the disk that holds the blocks. */
 interface Disk {
 
     /** A bucket. */
     Disk ENDLESS = () -> new Room(Long.MAX_VALUE, Long.MAX_VALUE);
 
     /**
-     * How much room there is.
+     * Size and free space.
      *
      * @param total bytes of the disk
      * @param usable bytes that this process can still write
@@ -20,9 +20,9 @@ interface Disk {
     record Room(long total, long usable) {}
 
     /**
-     * Asks the system.
+     * Measures the disk.
      *
-     * @throws IOException if it does not tell
+     * @throws IOException if the file system cannot be queried
      */
     Room room() throws IOException;
 

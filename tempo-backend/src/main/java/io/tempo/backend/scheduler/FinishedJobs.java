@@ -7,7 +7,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.UUID;
 
-/** The last jobs that ended, for people who look and for workers that ask again. Thread-safe. */
+/**
+ * Recently finished jobs, for the status page and for workers that repeat a report. Thread-safe.
+ */
 final class FinishedJobs {
 
     private static final int MOST = 1000;
@@ -38,7 +40,7 @@ final class FinishedJobs {
         return jobs.stream().anyMatch(job -> job.succeeded() && job.job().id().equals(id));
     }
 
-    /** The last one first. */
+    /** Newest first. */
     synchronized List<Finished> all() {
         return List.copyOf(jobs);
     }

@@ -9,19 +9,16 @@ import java.io.UncheckedIOException;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/**
- * The scheduler's state, which is written down before anything is done that follows from it.
- * Thread-safe.
- */
+/** The scheduler's state, in which each change is stored before it takes effect. Thread-safe. */
 final class Ledger {
 
     private final Lease lease;
     private volatile SchedulerState state;
 
     /**
-     * Takes over what the last holder of the lease has left.
+     * Loads the state of the previous lease holder.
      *
-     * @throws IOException if that cannot be understood
+     * @throws IOException if it is malformed
      */
     Ledger(Lease lease) throws IOException {
         this.lease = lease;
@@ -73,7 +70,7 @@ final class Ledger {
     }
 
     /**
-     * Keeps the lease, and sees what became of changes that failed.
+     * Renews the lease and reloads the state, which shows the outcome of failed changes.
      *
      * @throws IOException as {@link Lease#renew}
      */
@@ -83,7 +80,7 @@ final class Ledger {
     }
 
     /**
-     * Makes sure that nobody else has taken over: before each step that changes blocks.
+     * Checks that this process still holds the lease; call it before each change of blocks.
      *
      * @throws IOException as {@link Lease#check}
      */
@@ -91,7 +88,7 @@ final class Ledger {
         lease.check();
     }
 
-    /** Lets another process take over. */
+    /** Releases the lease. */
     void close() {
         lease.close();
     }

@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * When the traces of a block expire.
+ * The expiry times of a block's traces.
  *
  * @param end of the block's last span
- * @param others for how long traces are kept that no query finds; zero for ever
- * @param traces for how long those are kept that a query finds, the first one that does
+ * @param others the retention of traces that match no rule; zero for ever
+ * @param traces rules; the first that matches a trace decides
  */
 record Lifetime(Instant end, Duration others, List<TraceRetention> traces) {
 
@@ -31,7 +31,7 @@ record Lifetime(Instant end, Duration others, List<TraceRetention> traces) {
         return retentions().allMatch(retention -> isExpired(retention, now));
     }
 
-    /** Since when as many traces have expired as now; empty if none has. */
+    /** The latest expiry time that has passed; empty if none has. */
     Optional<Instant> lastExpiry(Instant now) {
         return retentions()
                 .filter(retention -> isExpired(retention, now))

@@ -20,11 +20,11 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Merges that are worth doing, of all tenants. They are planned together, and anew once all have
- * been handed out and something has changed.
+ * The planned merges of all tenants. The plan is renewed once all merges were handed out and the
+ * blocks have changed.
  *
- * <p>Blocks of received data are taken in only every few minutes. A process that makes a block
- * every half minute would otherwise merge them by twos, and write each span twice as often. Not
+ * <p>Blocks of received data join the plan only every few minutes. A process that makes a block
+ * every half minute would otherwise merge them in pairs, and write each span twice as often. Not
  * thread-safe.
  */
 final class MergeQueue {
@@ -60,7 +60,7 @@ final class MergeQueue {
         }
     }
 
-    /** What a tenant's blocks have to offer. */
+    /** The possible merges of a tenant. */
     private record Offer(TenantId tenant, List<Merge> merges, int blocks) {
 
         /** Tenants with many blocks, whose queries suffer most, come first. */
@@ -82,7 +82,7 @@ final class MergeQueue {
         return partlyExpired;
     }
 
-    /** There are other blocks than before; any thread may say so. */
+    /** Notes that the blocks have changed; callable from any thread. */
     void changed() {
         changed = true;
     }

@@ -11,15 +11,15 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Chooses which blocks of a tenant are merged, in which order, as the reference does.
+ * Chooses which blocks of a tenant are merged, and in which order, as Tempo does.
  *
- * <p>Blocks of the last day come first, those of a low level before those of a high one, so that
- * many small blocks become few soon. Older blocks follow, by window alone, so that what is left of
- * a window ends up together. In both, new windows come before old ones and small blocks before
- * large ones. The window that passes from the one order to the other is left alone meanwhile.
+ * <p>Blocks of the last day come first, low levels before high ones, so that many small blocks soon
+ * become few. Older blocks follow, grouped by window alone, so that the rest of a window ends up
+ * together. In both groups, new windows come before old ones and small blocks before large ones.
+ * The window at the boundary between the two is skipped.
  *
- * <p>Unlike the reference's, inputs may differ in their dedicated columns: a merged block has those
- * that are configured now.
+ * <p>Unlike in Tempo, inputs may differ in their dedicated columns: a merged block has those that
+ * are configured now.
  */
 final class MergeSelection {
 
@@ -37,10 +37,10 @@ final class MergeSelection {
     /**
      * Blocks that may be merged with each other.
      *
-     * @param level -1 for older blocks, which are merged whatever their levels are
-     * @param age windows since, negative for times to come
+     * @param level -1 for older blocks, which are merged regardless of level
+     * @param age in windows; negative for the future
      * @param replicationFactor of all blocks
-     * @param part of the window, where something else divides it
+     * @param part of the window, if a dividing time falls into it
      */
     private record Group(int level, long age, int replicationFactor, int part)
             implements Comparable<Group> {
@@ -70,12 +70,12 @@ final class MergeSelection {
     }
 
     /**
-     * Chooses.
+     * Selects merges.
      *
-     * @param blocks live ones of one tenant that are in no merge yet
+     * @param blocks live blocks of one tenant that are not in a job
      * @param divide blocks that end before it are not merged with those that end later; {@link
      *     Instant#MIN} for none
-     * @return the inputs of each merge, which have no block in common; the most useful merge first
+     * @return the inputs of each merge, disjoint, the most useful merge first
      */
     static List<List<BlockMeta>> select(
             Collection<BlockMeta> blocks, MergeLimits limits, Instant divide, Instant now) {
@@ -122,7 +122,7 @@ final class MergeSelection {
         return Math.floorDiv(time.getEpochSecond(), limits.window().toSeconds());
     }
 
-    /** Where the merge ends that begins with a block; it may have that block alone. */
+    /** The end index of the merge that begins at {@code from}; it may have only that block. */
     private static int runEnd(List<Candidate> candidates, int from, MergeLimits limits) {
         Candidate first = candidates.get(from);
         long traces = first.meta.totalObjects();

@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Deletes what is left of blocks that nobody has finished, or has deleted to the end: folders
- * without any {@code meta.json} that have not changed for a day. Not thread-safe.
+ * Deletes the remains of unfinished or partly deleted blocks: folders without a meta that have not
+ * changed for a day. Not thread-safe.
  */
 final class Orphans {
 
@@ -27,8 +27,8 @@ final class Orphans {
     private final SchedulerContext context;
 
     /**
-     * Those that were found the last time. An object may be older than its place in the store, so
-     * what is found only once may just be about to become a block.
+     * The folders found in the previous pass. A hard-linked file can be older than its folder, so a
+     * folder that is found only once may be about to become a block.
      */
     private final Map<TenantId, Set<UUID>> found = new HashMap<>();
 
@@ -51,7 +51,7 @@ final class Orphans {
             if (before.contains(block) && !store.has(tenant, block, BlockStore.META)) {
                 ledger.check();
                 store.delete(tenant, block);
-                LOG.info("deleted what was left of block {} of tenant {}", block, tenant);
+                LOG.info("deleted the remains of unfinished block {} of tenant {}", block, tenant);
             }
         }
     }

@@ -8,16 +8,16 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Tells blocks that still have traces whose time is over, while that of others is not. */
+/** Finds blocks in which some traces have expired and others have not. */
 final class PartlyExpired {
 
     /**
-     * Blocks that had none when a worker looked. Not written down: after a change of the scheduler
-     * they are looked at again, which costs less than to rewrite them.
+     * Blocks in which a worker found no expired traces. Not stored: a new lease holder scans them
+     * again, which is cheaper than rewriting them.
      */
     private final Map<UUID, Instant> clean = new ConcurrentHashMap<>();
 
-    /** A worker has found nothing to leave out of a block; any thread may say so. */
+    /** Notes that a worker found nothing to drop from a block; callable from any thread. */
     void isClean(UUID block, Instant asOf) {
         clean.put(block, asOf);
     }
@@ -27,7 +27,7 @@ final class PartlyExpired {
         clean.keySet().retainAll(blocks);
     }
 
-    /** Whether a block has to be rewritten for their sake. */
+    /** Whether a block must be rewritten to drop expired traces. */
     boolean test(BlockMeta block, Lifetime lifetime, Instant now) {
         if (lifetime.traces().isEmpty()
                 || lifetime.isOver(now)

@@ -123,6 +123,13 @@ final class RedactionQueue {
         }
     }
 
+    /** Shows in all open redactions why none of them advances. */
+    void showObstacle(String obstacle) throws IOException {
+        for (Redaction redaction : ledger.state().openRedactions()) {
+            showObstacle(redaction, obstacle);
+        }
+    }
+
     private void showObstacle(Redaction redaction, String obstacle) throws IOException {
         if (!Objects.equals(obstacle, redaction.waitingFor())) {
             change(redaction, r -> r.withWaitingFor(obstacle));

@@ -73,7 +73,8 @@ final class Retention {
         deletionIsDue |= holds.countDown();
         deletionIsDue |=
                 context.time().hasPassed(context.settings().retentionInterval(), deletedAt);
-        List<RetentionPlan.Tenant> tenants = tenants();
+        Set<TenantId> unreadable = new HashSet<>();
+        List<RetentionPlan.Tenant> tenants = tenants(unreadable);
         // In this order, so that a jump of the clock cannot be in the time and go unnoticed.
         Instant now = context.time().now();
         boolean steady = holds.isClockSteady();
@@ -87,6 +88,9 @@ final class Retention {
         holds.begin(tenants, plan, now, steady, deletionIsDue);
         boolean deletes = deletionIsDue && steady;
         for (RetentionPlan.Tenant tenant : tenants) {
+            if (unreadable.contains(tenant.id())) {
+                continue;
+            }
             ledger.check();
             try {
                 apply(tenant, plan, deletes);
@@ -105,7 +109,8 @@ final class Retention {
         }
     }
 
-    private List<RetentionPlan.Tenant> tenants() throws IOException {
+    /** The tenants of the store; adds those whose markers cannot be read to {@code unreadable}. */
+    private List<RetentionPlan.Tenant> tenants(Set<TenantId> unreadable) throws IOException {
         List<RetentionPlan.Tenant> tenants = new ArrayList<>();
         for (TenantId tenant : context.store().tenants()) {
             TenantBlocks blocks = context.blocks().blocks(tenant);
@@ -113,7 +118,7 @@ final class Retention {
             try {
                 restorable = expired.of(tenant, blocks);
             } catch (IOException e) {
-                // They are neither restored nor deleted in this pass.
+                unreadable.add(tenant);
                 context.metrics().retentionErrors.increment();
                 LOG.warn("cannot read the expired blocks of tenant {}: {}", tenant, e.getMessage());
             }
@@ -150,7 +155,7 @@ final class Retention {
         if (!restored.isEmpty()) {
             LOG.info(
                     "restored {} expired blocks of tenant {} ({} bytes): retention keeps them"
-                        + " again",
+                            + " again",
                     restored.size(),
                     tenant.id(),
                     bytes(restored));
@@ -187,7 +192,7 @@ final class Retention {
                 (reason, blocks) ->
                         LOG.info(
                                 "retention marked {} blocks of tenant {} ({} bytes) for deletion:"
-                                    + " {}",
+                                        + " {}",
                                 blocks.size(),
                                 tenant.id(),
                                 bytes(blocks),

@@ -8,14 +8,14 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * How long a tenant's data is kept.
+ * The retention of a tenant.
  *
- * @param blocks after the last span of a block; zero for ever
- * @param key of the configuration that says so; "" if it is only the default, which holds for no
- *     blocks of versions that kept everything
- * @param traces for how long those are kept that queries find, instead
+ * @param blocks time after the last span of a block; zero for ever
+ * @param key the configuration key that sets it; "" for the default, which spares blocks of Tempo
+ *     and of versions without retention
+ * @param traces other retentions for the traces that queries find
  * @param maxBytes of all its blocks; 0 for no limit
- * @param yieldsToFullDisk whether its oldest blocks go before their time if the disk is nearly full
+ * @param yieldsToFullDisk whether its oldest blocks are deleted early if the disk is nearly full
  */
 public record RetentionPolicy(
         Duration blocks,
@@ -29,16 +29,16 @@ public record RetentionPolicy(
     }
 
     /**
-     * What holds for a block.
+     * The lifetime of a block.
      *
-     * @param since when there was retention first; what ended before is of other versions
+     * @param since as {@link RetentionState#since}
      */
     Lifetime of(BlockMeta block, Instant since) {
         return new Lifetime(
                 block.endTime(), isSpared(block, since) ? Duration.ZERO : blocks, traces);
     }
 
-    /** Whether a block stays because nobody has set a retention. */
+    /** Whether a block is exempt because only the default retention is in force. */
     boolean isSpared(BlockMeta block, Instant since) {
         return key.isEmpty() && block.endTime().isBefore(since);
     }

@@ -22,7 +22,7 @@ import java.util.UUID;
 record RetentionState(
         Instant since, Instant lastPass, Map<String, String> policies, List<Hold> holds) {
 
-    static final String OTHER_TENANTS = "*";
+    static final String OTHER_TENANTS = "";
     static final RetentionState NONE = new RetentionState(null, null, Map.of(), List.of());
 
     /** The change that made many blocks expire at once. */

@@ -6,9 +6,9 @@ import java.time.Instant;
 import java.util.UUID;
 
 /**
- * Ids of blocks that were made of others. They tell which traces had expired then and are not in
- * the block: they are UUIDs of version 8 (RFC 9562), whose last 48 bits are that time in unix
- * milliseconds. All other bits are random.
+ * Ids of rewritten blocks, which record the time as of which expired traces were dropped. They are
+ * UUIDs of version 8 (RFC 9562) with that time, in unix milliseconds, in the last 48 bits. All
+ * other bits are random.
  */
 final class RewrittenBlocks {
 
@@ -21,7 +21,7 @@ final class RewrittenBlocks {
     /**
      * The id of a new block.
      *
-     * @param asOf when the traces had expired that are left out
+     * @param asOf traces that had expired by then are dropped from it
      */
     static UUID id(Instant asOf) {
         UUID random = UUID.randomUUID();

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * What is remembered of a job that a worker has.
+ * The stored record of an assigned job.
  *
- * @param redaction whose traces it drops; null for another kind of job
+ * @param redaction the id of its redaction; null for other kinds of job
  */
 record RunningJob(
         UUID id,

@@ -8,10 +8,9 @@ import io.tempo.core.storage.blocks.BlockStore;
 import java.util.function.Function;
 
 /**
- * What every part of the scheduler works with.
+ * The dependencies that all parts of the scheduler share.
  *
- * @param blocks of {@code store}, kept up to date by whoever polls it, and by the scheduler's own
- *     changes
+ * @param blocks of {@code store}, updated by the poller and by the scheduler's own changes
  * @param process names this process and its disk to the others; stays the same across restarts
  */
 record SchedulerContext(

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
-/** What is measured, under the reference's names where it has them. Thread-safe. */
+/** The scheduler's metrics, with Tempo's names where Tempo has them. Thread-safe. */
 final class SchedulerMetrics {
 
     private static final String PREFIX = "tempo_backend_scheduler_";
@@ -42,7 +42,7 @@ final class SchedulerMetrics {
 
     void created(RunningJob job) {
         count("jobs_created_total", job.tenant(), job.kind());
-        // Which provider a job came from: they are numbered, as the kinds of jobs are.
+        // Tempo numbers its job providers in the order of the job kinds.
         Counter.builder(PREFIX + "provider_jobs_merged_total")
                 .tag("id", Integer.toString(job.kind().ordinal()))
                 .register(registry)
@@ -85,7 +85,7 @@ final class SchedulerMetrics {
                 .increment();
     }
 
-    /** All blocks were looked at for old ones. */
+    /** Records the duration of a retention pass that deleted files. */
     void retained(long nanos) {
         retention.record(nanos, TimeUnit.NANOSECONDS);
     }
@@ -129,7 +129,7 @@ final class SchedulerMetrics {
         }
     }
 
-    /** Another process counts all of this from now on. */
+    /** Resets the gauges after the lease was lost. */
     void idle() {
         gauges.values().forEach(value -> value.set(0));
     }

@@ -15,12 +15,12 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * What whoever has the lease next must know to go on. Immutable.
+ * State that the next lease holder resumes from. Immutable.
  *
- * @param jobs that workers have
+ * @param jobs assigned to workers
  * @param commits that are not finished
- * @param failures blocks with which jobs have failed
- * @param redactions also those that were done not long ago, the oldest first
+ * @param failures blocks whose jobs have failed
+ * @param redactions open and recently finished ones, oldest first
  */
 record SchedulerState(
         RetentionState retention,
@@ -79,7 +79,7 @@ record SchedulerState(
         return failures.stream().filter(failure -> failure.block().equals(block)).findAny();
     }
 
-    /** Blocks that nothing else may be done to for now; a new set. */
+    /** The inputs and outputs of all jobs and commits, as a new set. */
     Set<UUID> busy() {
         Set<UUID> busy = new HashSet<>();
         for (RunningJob job : jobs) {
@@ -93,7 +93,7 @@ record SchedulerState(
         return busy;
     }
 
-    /** Likewise, with those that failures keep out of jobs; a new set. */
+    /** The {@link #busy} blocks and those excluded after failures, as a new set. */
     Set<UUID> excluded(Instant now) {
         Set<UUID> excluded = busy();
         for (BlockFailure failure : failures) {
@@ -125,7 +125,7 @@ record SchedulerState(
         return copy(jobs, without(commits, commit::equals), failures);
     }
 
-    /** With failures in place of those that were known of the same blocks. */
+    /** With these failures replacing earlier ones of the same blocks. */
     SchedulerState with(Collection<BlockFailure> newest) {
         List<BlockFailure> all = new ArrayList<>(newest);
         for (BlockFailure failure : failures) {

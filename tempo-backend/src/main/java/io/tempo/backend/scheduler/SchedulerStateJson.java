@@ -126,9 +126,9 @@ final class SchedulerStateJson {
     }
 
     /**
-     * Reads what {@link #write} wrote; there is nothing at first.
+     * Reads the output of {@link #write}; an empty object is the initial state.
      *
-     * @throws IOException saying what is wrong, if it is something else
+     * @throws IOException if it is malformed
      */
     static SchedulerState read(ObjectNode document) throws IOException {
         try {
@@ -139,7 +139,7 @@ final class SchedulerStateJson {
                     list(document.path("failures"), SchedulerStateJson::failure),
                     Redactions.read(document));
         } catch (IllegalArgumentException | DateTimeException e) {
-            throw new IOException("its state is damaged: " + e.getMessage(), e);
+            throw new IOException("the scheduler's state is damaged: " + e.getMessage(), e);
         }
     }
 

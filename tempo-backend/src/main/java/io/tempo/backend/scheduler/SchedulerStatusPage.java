@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
-/** What the scheduler is doing, for people. */
+/** The text of {@code /status/backendscheduler}. */
 final class SchedulerStatusPage {
 
     private static final int MOST_FINISHED = 20;
@@ -29,7 +29,7 @@ final class SchedulerStatusPage {
         this.now = context.time().now();
     }
 
-    /** The page of the scheduler that looks after the blocks. */
+    /** The page of the active scheduler. */
     static String of(
             SchedulerContext context,
             SchedulerState state,
@@ -130,7 +130,7 @@ final class SchedulerStatusPage {
     }
 
     private void setAside(SchedulerState state) {
-        title("Blocks that stay out of jobs");
+        title("Blocks excluded from jobs");
         TextTable table = new TextTable("TENANT", "BLOCK", "FAILURES", "UNTIL", "REASON");
         for (BlockFailure failure : state.failures()) {
             if (failure.setsAside(now)) {

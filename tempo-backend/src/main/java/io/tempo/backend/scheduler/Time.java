@@ -6,8 +6,7 @@ import java.time.Instant;
 import java.util.function.LongSupplier;
 
 /**
- * The time of day, which somebody may set, and a time that only goes on, by which intervals are
- * measured.
+ * A wall clock, which may be set, and a monotonic clock for intervals.
  *
  * @param nanoTime as {@link System#nanoTime}
  */

@@ -1,5 +1,5 @@
 /**
- * The backend-scheduler: decides which stored blocks are merged and which have to go, and is the
- * only one that changes which blocks there are.
+ * The backend-scheduler: decides which blocks are merged, expired, restored, redacted and deleted.
+ * No other component changes the set of blocks, apart from adding new ones.
  */
 package io.tempo.backend.scheduler;

@@ -26,18 +26,17 @@ public final class BackendWorker implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackendWorker.class);
 
-    /** How often a result is reported that the scheduler cannot take: for about an hour. */
+    /** Attempts to report a result; they take about an hour. */
     private static final int REPORTS = 360;
 
     private static final Duration LONGEST_TO_STOP = Duration.ofSeconds(5);
 
-    /** Part of the machine; others that use more get all of it for a while. */
+    /** The share of the processors from which a merge yields to other work. */
     private static final double BUSY = 0.6;
 
     /**
-     * How long a merge waits for others at most, for each megabyte that it reads. It computes for
-     * some 30 ms then, so that merges take little of a busy machine, and small blocks do not pile
-     * up all the same.
+     * The longest wait of a merge for each megabyte of input. A megabyte takes about 30 ms of CPU,
+     * so merges use little of a busy machine, and small blocks still do not pile up.
      */
     private static final int SECONDS_PER_MEGABYTE = 1;
 
@@ -54,21 +53,21 @@ public final class BackendWorker implements AutoCloseable {
     private final Thread thread;
     private final ScheduledExecutorService signs;
 
-    /** Why the scheduler gave no answer last; "" if it did. */
+    /** The last error in calling the scheduler; "" if the call succeeded. */
     private volatile String problem = "";
 
-    /** What the thread works on; null while it may not be interrupted. */
+    /** The running job; null while the thread must not be interrupted. */
     private BlockJob current;
 
     /**
-     * A worker that does nothing before it is {@linkplain #start started}.
+     * Creates a worker, which is idle until it is {@linkplain #start started}.
      *
-     * @param name that no other worker has
-     * @param pauses between questions for work while there is none
-     * @param retries pauses after calls that have failed
-     * @param timeToFinish how long {@link #close} waits for a job that has begun
-     * @param others the part of the machine that others have used since the last question: while
-     *     that is most of it, a merge waits
+     * @param name unique among workers
+     * @param pauses between polls while there is no job
+     * @param retries pauses after failed calls
+     * @param timeToFinish how long {@link #close} waits for a running job
+     * @param others the share of the processors that other work has used since the last call; a
+     *     merge waits while it is high
      */
     public BackendWorker(
             JobSource jobs,
@@ -137,7 +136,7 @@ public final class BackendWorker implements AutoCloseable {
         return pause(left);
     }
 
-    /** Waits; true once the worker is to stop. */
+    /** Waits; true if the worker is stopping. */
     private boolean pause(Duration time) {
         try {
             return stopping.await(time.toMillis(), TimeUnit.MILLISECONDS);
@@ -150,7 +149,7 @@ public final class BackendWorker implements AutoCloseable {
         try {
             Optional<BlockJob> job = jobs.next(name);
             if (!problem.isEmpty()) {
-                LOG.info("there are jobs again");
+                LOG.info("the backend-scheduler is reachable again");
                 problem = "";
             }
             return job;
@@ -158,19 +157,19 @@ public final class BackendWorker implements AutoCloseable {
             rewriter.metrics().callRetries.increment();
             String reason = String.valueOf(e.getMessage());
             if (!reason.equals(problem)) {
-                LOG.warn("no blocks are merged: {}", reason);
+                LOG.warn("cannot get jobs from the backend-scheduler: {}", reason);
                 problem = reason;
             }
             return Optional.empty();
         } catch (RuntimeException | Error e) {
-            // The thread goes on: nobody else would merge blocks.
+            // The thread must survive, or compaction would stop.
             LOG.error("asking for jobs failed", e);
             problem = e.toString();
             return Optional.empty();
         }
     }
 
-    /** Why it gets no jobs; empty if it does, or if there are none. */
+    /** The reason why the scheduler cannot be reached; empty if it can. */
     public Optional<String> unreadyReason() {
         String now = problem;
         return now.isEmpty() ? Optional.empty() : Optional.of(now);
@@ -188,12 +187,12 @@ public final class BackendWorker implements AutoCloseable {
         } finally {
             synchronized (this) {
                 current = null;
-                Thread.interrupted(); // which came too late
+                Thread.interrupted(); // clears an interrupt that arrived after the job
             }
         }
     }
 
-    /** Waits while others need the machine; false if the worker is to stop meanwhile. */
+    /** Waits while the machine is busy; false if the worker is stopped meanwhile. */
     private boolean letOthersGoFirst(BlockJob job) {
         long megabytes = job.inputs().stream().mapToLong(BlockMeta::size).sum() >> 20;
         long most = Math.min(MOST_SECONDS, 1 + megabytes * SECONDS_PER_MEGABYTE);
@@ -209,13 +208,16 @@ public final class BackendWorker implements AutoCloseable {
         for (int attempt = 1; ; attempt++) {
             try {
                 if (!jobs.report(job.id(), result)) {
-                    LOG.info("the result of job {} is not wanted any more", job.id());
+                    LOG.info("the scheduler has discarded the result of job {}", job.id());
                 }
                 return;
             } catch (IOException e) {
                 rewriter.metrics().callRetries.increment();
                 if (attempt == REPORTS || pause(retries.after(attempt))) {
-                    LOG.warn("the result of job {} is lost: {}", job.id(), e.getMessage());
+                    LOG.warn(
+                            "cannot report the result of job {}, giving up: {}",
+                            job.id(),
+                            e.getMessage());
                     return;
                 }
             }
@@ -229,22 +231,22 @@ public final class BackendWorker implements AutoCloseable {
         }
         try {
             if (job != null && !jobs.isWanted(job.id())) {
-                LOG.info("job {} is not wanted any more", job.id());
+                LOG.info("job {} was cancelled by the scheduler", job.id());
                 interrupt(job);
             }
         } catch (IOException | RuntimeException e) {
-            LOG.debug("the scheduler does not answer, job {} goes on", job.id(), e);
+            LOG.debug("heartbeat failed; job {} continues", job.id(), e);
         }
     }
 
-    /** Ends a job, unless it has just ended itself. */
+    /** Interrupts a job if it is still running. */
     private synchronized void interrupt(BlockJob job) {
         if (job != null && job.equals(current)) {
             thread.interrupt();
         }
     }
 
-    /** Finishes the job that has begun, or gives it back if that takes too long. */
+    /** Finishes the running job, or returns it to the scheduler if that takes too long. */
     @Override
     public void close() {
         stopping.countDown();
@@ -263,6 +265,6 @@ public final class BackendWorker implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         signs.shutdownNow();
-        ThreadPools.awaitEnd(signs, LOG, "a question to the backend-scheduler");
+        ThreadPools.awaitEnd(signs, LOG, "a heartbeat to the backend-scheduler");
     }
 }

@@ -32,7 +32,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
 
-/** Does jobs, one at a time. */
+/** Runs jobs, one at a time. */
 public final class BlockRewriter {
 
     private static final Logger LOG = LoggerFactory.getLogger(BlockRewriter.class);
@@ -40,7 +40,7 @@ public final class BlockRewriter {
     /** Live-stores and queries name blocks that were made within a day. */
     private static final Duration REMEMBERED = Duration.ofDays(1);
 
-    /** Each page is read once, so that little is worth keeping; not in the cache of queries. */
+    /** Small, because each page is read once; separate from the cache of queries. */
     private static final long COLUMN_CACHE_BYTES = 16 << 20;
 
     private final BlockStore store;
@@ -50,8 +50,10 @@ public final class BlockRewriter {
     private final WorkerMetrics metrics;
 
     /**
-     * @param config how blocks are written; their version is that of the inputs
-     * @param dedicatedColumns of each tenant, asked for each block anew; none if they are chosen
+     * Creates a rewriter.
+     *
+     * @param config how blocks are written; they keep the version of their inputs
+     * @param dedicatedColumns of each tenant, not cached; empty if they are chosen automatically
      */
     public BlockRewriter(
             BlockStore store,
@@ -70,7 +72,7 @@ public final class BlockRewriter {
         return metrics;
     }
 
-    /** Does a job, unless the thread is interrupted meanwhile: then it is returned. */
+    /** Runs a job. If the thread is interrupted, the result is {@code Returned}. */
     public BlockJobResult run(BlockJob job) {
         BlockJobResult result = attempt(job);
         if (result instanceof BlockJobResult.Rewritten
@@ -178,7 +180,7 @@ public final class BlockRewriter {
         return found;
     }
 
-    /** Nothing is wrong if the thread was interrupted; time-outs are other exceptions. */
+    /** Maps an interrupt, but not a time-out, to {@code Returned}. */
     private static BlockJobResult failure(IOException e, BlockJobResult unlessInterrupted) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause.getClass() == InterruptedIOException.class
@@ -215,13 +217,15 @@ public final class BlockRewriter {
         return Collections.max(job.inputs(), Comparator.comparingLong(BlockMeta::size));
     }
 
-    /** Nobody else writes the block, and the scheduler has not heard of it. */
+    /**
+     * Deletes the partial output, which no other attempt writes and the scheduler does not know.
+     */
     private void deleteRemains(BlockJob job) {
         try {
             store.delete(job.tenant(), job.output());
         } catch (IOException e) {
             LOG.warn(
-                    "what was written of block {} of tenant {} is left behind: {}",
+                    "cannot delete unfinished block {} of tenant {}: {}",
                     job.output(),
                     job.tenant(),
                     e.getMessage());

@@ -8,8 +8,8 @@ import java.lang.foreign.Linker;
 import java.lang.foreign.ValueLayout;
 
 /**
- * Lets all other threads of the machine go first. Java's own priorities have no effect on Linux,
- * where each thread has a niceness that {@code setpriority(2)} changes.
+ * Lowers a thread's scheduling priority. Java's own priorities have no effect on Linux, where each
+ * thread has a niceness that {@code setpriority(2)} changes.
  */
 final class LowPriority {
 
@@ -18,14 +18,14 @@ final class LowPriority {
     private static final int CALLING_THREAD = 0;
 
     /**
-     * A tenth of the time of others if all are busy. Not less: the garbage collector has to wait
-     * until each thread has come to a place where it can stop.
+     * A tenth of the CPU time of other busy threads. Less would delay garbage collection, which
+     * waits for every thread to reach a safepoint.
      */
     private static final int NICENESS = 10;
 
     private LowPriority() {}
 
-    /** Lowers the priority of the calling platform thread; does nothing where that is unknown. */
+    /** Lowers the priority of the calling platform thread; does nothing on other systems. */
     @SuppressWarnings("restricted") // the application is started with native access
     static void ofThisThread() {
         if (!System.getProperty("os.name").equals("Linux")) {
@@ -45,7 +45,7 @@ final class LowPriority {
                                     .invokeExact(PRIO_PROCESS, CALLING_THREAD, NICENESS);
             LOG.debug("setpriority: {}", result);
         } catch (Throwable e) {
-            LOG.debug("blocks are merged at the usual priority", e);
+            LOG.debug("cannot lower the priority of compaction", e);
         }
     }
 }

@@ -6,9 +6,8 @@ import java.lang.management.ManagementFactory;
 import java.util.function.DoubleSupplier;
 
 /**
- * The part of the machine's processors, or of the container's, from 0 to 1, that others have used
- * since the last question: other threads of this process, and other processes. For the thread that
- * asks first, and only for that one.
+ * The share of the machine's or container's processors, from 0 to 1, that other threads and
+ * processes have used since the last call. For one thread.
  */
 public final class OthersLoad implements DoubleSupplier {
 

@@ -21,12 +21,12 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Finds traces of a block, as searches do: a trace of which a part matches is put together from all
- * blocks and has to match as a whole. For one thread.
+ * Finds the matching traces of a block as searches do: a trace with a matching part is assembled
+ * from all blocks and must match as a whole. For one thread.
  */
 final class RedactionSearch {
 
-    /** Spans that are put together before they are judged. */
+    /** Spans that are assembled before they are evaluated. */
     private static final int MOST_SPANS = 100_000;
 
     private final BlockStore store;
@@ -36,7 +36,9 @@ final class RedactionSearch {
     private SpanColumnsBuilder together = new SpanColumnsBuilder();
 
     /**
-     * @param filter finds the traces
+     * Creates a search.
+     *
+     * @param filter matches the traces
      * @param others blocks that may have other parts of them
      */
     RedactionSearch(BlockStore store, DropFilter filter, List<BlockMeta> others) {

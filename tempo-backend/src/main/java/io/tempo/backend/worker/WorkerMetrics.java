@@ -6,7 +6,7 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.merge.BlockMerger;
 
-/** What is measured, under the reference's names. Thread-safe. */
+/** The worker's metrics, with Tempo's names. Thread-safe. */
 final class WorkerMetrics {
 
     private final MeterRegistry registry;

@@ -1,6 +1,5 @@
 /**
- * The backend-worker: rewrites blocks as the scheduler says. It writes new blocks and reads old
- * ones, and decides nothing: a block that it has written exists only once the scheduler publishes
- * it.
+ * The backend-worker: runs the scheduler's jobs. A block that it writes exists only once the
+ * scheduler publishes it.
  */
 package io.tempo.backend.worker;

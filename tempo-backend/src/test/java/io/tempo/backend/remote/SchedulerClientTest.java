@@ -130,7 +130,7 @@ class SchedulerClientTest {
         assertThatThrownBy(() -> client.next("worker-1"))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("localhost:" + server.activeLocalPort())
-                .hasMessageContaining("another backend-scheduler looks after the blocks");
+                .hasMessageContaining("another backend-scheduler holds the lease");
         server.stop().join();
         assertThatThrownBy(() -> client.next("worker-1")).isInstanceOf(IOException.class);
     }

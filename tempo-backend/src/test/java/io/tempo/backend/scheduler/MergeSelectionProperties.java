@@ -26,7 +26,7 @@ class MergeSelectionProperties {
 
     private static final Instant NOW = Instant.parse("2026-01-02T12:30:00Z");
 
-    /** As the reference does it: texts are sorted, and runs of equal ones are cut out. */
+    /** Tempo's algorithm: sorts keys as text, and cuts out runs of equal ones. */
     @Property(tries = 300)
     void choosesWhatTheReferenceChooses(
             @ForAll("blocks") List<BlockMeta> blocks, @ForAll("limits") MergeLimits limits) {

@@ -17,9 +17,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Several processes look after the same blocks, are killed, paused and started again, while the
- * store fails now and then and the clock is set. What queries find is always exactly what was
- * received.
+ * Several processes maintain the same blocks and are killed, paused and restarted, while the store
+ * fails at random and the clock jumps. Queries always find exactly the received spans.
  */
 class RandomFaultsProperties {
 
@@ -43,7 +42,7 @@ class RandomFaultsProperties {
             try {
                 step();
             } catch (IOException e) {
-                // As it is for whoever waits for the answer.
+                // A real caller would retry.
             }
             world.objects.heal();
             if (step % 20 == 19) {
@@ -80,7 +79,7 @@ class RandomFaultsProperties {
             case 6 -> begin(server());
             case 7 -> end();
             case 8 -> world.pass(Duration.ofMinutes(1 + random.nextInt(120)));
-            case 9 -> servers.remove(server()); // and nobody hears of it again
+            case 9 -> servers.remove(server()); // killed without releasing the lease
             case 10 -> world.clock.advance(Duration.ofDays(random.nextInt(-20, 20)));
             default -> server().workAll();
         }
@@ -88,7 +87,7 @@ class RandomFaultsProperties {
 
     private void receive() throws IOException {
         long span = received.size() + 1L;
-        world.objects.heal(); // what was not acknowledged would not count
+        world.objects.heal(); // an unacknowledged block would not count
         world.block(span);
         received.add(span);
     }

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Traces that somebody wants gone, from the request until nothing is left of them. */
+/** Redactions, from the request until no file has the traces. */
 class RedactionTest {
 
     private Simulation simulation = new Simulation();
@@ -248,6 +248,18 @@ class RedactionTest {
         simulation.pass(Duration.ofDays(1));
         runForHours(server);
         assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+    }
+
+    @Test
+    void itSaysThatItWaitsForTemposScheduler() throws IOException {
+        simulation.block(11);
+        simulation.objects.put(TempoScheduler.STATE, new byte[0]);
+        Simulation.Server server = ready();
+
+        Redaction redaction = submit(server, ids(2), false);
+        run(server);
+
+        assertThat(now(server, redaction).waitingFor()).contains("Tempo's own");
     }
 
     @Test

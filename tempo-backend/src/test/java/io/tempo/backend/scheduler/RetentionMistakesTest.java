@@ -139,6 +139,23 @@ class RetentionMistakesTest {
     }
 
     @Test
+    void anUnreadableMarkerDoesNotEndTheDelay() throws IOException {
+        storeBlocks();
+        restart(TYPO);
+        world.objects.failWhen(
+                (operation, key) -> {
+                    if (key.endsWith(ExpiredBlocks.MARKER)) {
+                        throw new IOException("no answer for " + key);
+                    }
+                });
+        restart(TYPO);
+        world.objects.heal();
+        run(5);
+
+        assertThat(dataFiles()).isEqualTo(3);
+    }
+
+    @Test
     void aKeyShortensTheDelay() throws IOException {
         world = new Simulation("backend_worker: {compaction: {bulk_delete_delay: 3h}}");
         storeBlocks();

@@ -38,10 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/**
- * Processes that look after the blocks of one store. There are no threads, and time passes when it
- * is told to.
- */
+/** Processes that maintain the blocks of one store, without threads and with simulated time. */
 final class Simulation {
 
     static final TenantId TENANT = new TenantId("tenant");
@@ -80,13 +77,13 @@ final class Simulation {
         return new CompactionPolicy(false, Duration.ZERO, retention);
     }
 
-    /** Lets time pass, for the clock on the wall and for all others. */
+    /** Advances the wall clock and the monotonic clock. */
     void pass(Duration time) {
         clock.advance(time);
         passed = passed.plus(time);
     }
 
-    /** A process with a scheduler, a worker, and what they know. */
+    /** A process with a scheduler, a worker and a block list. */
     final class Server {
         final String name;
         final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
@@ -122,7 +119,7 @@ final class Simulation {
                             poller::poll);
         }
 
-        /** What its threads do now and then. */
+        /** Runs its periodic tasks once. */
         void turn() {
             scheduler.keepLease();
             scheduler.maintain();

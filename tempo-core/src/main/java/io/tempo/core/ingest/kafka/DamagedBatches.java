@@ -90,7 +90,7 @@ final class DamagedBatches {
             Damaged damaged = new Damaged(offset);
             waiting.put(partition, damaged);
             LOG.warn(
-                    "{} cannot be read at offset {}, which is tried again: {}",
+                    "cannot read {} at offset {}, will retry: {}",
                     partition.topicPartition(),
                     offset,
                     failure.getMessage());
@@ -123,7 +123,7 @@ final class DamagedBatches {
             long offset = consumer.position(partition);
             return offset < end(partition) && !isReadable(probe, partition, offset);
         } catch (RetriableException e) {
-            LOG.debug("whether {} can be read is not known", partition, e);
+            LOG.debug("cannot check whether {} is readable", partition, e);
             return false;
         }
     }
@@ -147,7 +147,7 @@ final class DamagedBatches {
         } catch (OffsetOutOfRangeException e) {
             next = damaged.offset; // whoever reads there finds out the same
         } catch (RetriableException e) {
-            LOG.debug("{} is not tried again yet", partition.topicPartition(), e);
+            LOG.debug("retrying {} failed", partition.topicPartition(), e);
         }
         if (next < 0) {
             listener.unreadable(partition, damaged.offset, damaged.backoff.failed(clock.instant()));
@@ -173,7 +173,7 @@ final class DamagedBatches {
         long next =
                 UnreadableBatch.readableFrom(probe, partition, damaged.offset + 1, end(partition));
         LOG.error(
-                "records {} to {} of {} are damaged where Kafka keeps them, and left out",
+                "skipping records {} to {} of {}: they are corrupt on the broker",
                 damaged.offset,
                 next - 1,
                 partition);

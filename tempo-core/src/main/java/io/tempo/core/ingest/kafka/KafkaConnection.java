@@ -161,7 +161,7 @@ final class KafkaConnection implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-        log.warn("the producer of the span log is replaced: {}", failure.getMessage());
+        log.warn("recreating the Kafka producer: {}", failure.getMessage());
         Thread.startVirtualThread(() -> failed.producer.close(Duration.ZERO));
     }
 

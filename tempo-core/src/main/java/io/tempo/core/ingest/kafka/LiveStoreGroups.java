@@ -90,7 +90,8 @@ record LiveStoreGroups(
         }
         if (!before.hidden.containsAll(hidden)) {
             log.warn(
-                    "live-stores of {} are not known: DESCRIBE is missing on these groups", hidden);
+                    "cannot list the live-stores of {}: the DESCRIBE permission is "
+                            + "missing on these groups", hidden);
         }
         return new LiveStoreGroups(found, hidden);
     }

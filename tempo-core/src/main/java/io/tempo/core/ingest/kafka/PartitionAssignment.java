@@ -98,7 +98,8 @@ final class PartitionAssignment {
                 fixed.stream().filter(p -> p < now).map(p -> new TopicPartition(topic, p)).toList();
         if (found.size() < fixed.size()) {
             LOG.warn(
-                    "topic {} has {} partitions, but not all of {}, which are to be read",
+                    "topic {} has {} partitions, so some of the configured partitions "
+                            + "{} do not exist",
                     topic,
                     now,
                     fixed);
@@ -113,7 +114,7 @@ final class PartitionAssignment {
         public void onPartitionsAssigned(Collection<TopicPartition> assigned) {
             begin(assigned);
             if (!assigned.isEmpty() || !known) {
-                LOG.info("partitions that are new here: {}", assigned);
+                LOG.info("partitions assigned: {}", assigned);
             }
             known = true;
         }
@@ -121,7 +122,7 @@ final class PartitionAssignment {
         @Override
         public void onPartitionsRevoked(Collection<TopicPartition> revoked) {
             if (!revoked.isEmpty()) {
-                LOG.info("partitions that go to others: {}", revoked);
+                LOG.info("partitions revoked: {}", revoked);
                 beforeRevoked.accept(known(revoked));
                 drop(revoked);
             }
@@ -129,7 +130,7 @@ final class PartitionAssignment {
 
         @Override
         public void onPartitionsLost(Collection<TopicPartition> lost) {
-            LOG.warn("partitions that have gone to others: {}", lost);
+            LOG.warn("partitions lost: {}", lost);
             drop(lost);
         }
     }

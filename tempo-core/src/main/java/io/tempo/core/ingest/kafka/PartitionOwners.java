@@ -156,7 +156,7 @@ public final class PartitionOwners implements AutoCloseable {
     private void problem(String what) {
         if (!what.equals(problem)) {
             problem = what;
-            log.warn("{}; what was known last stays", unreadyReason().orElse(""));
+            log.warn("{}; keeping the last known owners", unreadyReason().orElse(""));
         }
     }
 

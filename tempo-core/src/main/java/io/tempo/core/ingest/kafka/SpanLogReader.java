@@ -151,11 +151,7 @@ public final class SpanLogReader implements AutoCloseable {
     private void beginAnewInAnotherTopic() {
         Uuid now = admin.topic();
         if (!Objects.equals(now, topicId)) {
-            LOG.warn(
-                    "the topic {} was deleted and made anew: it was {}, and is {}",
-                    topic,
-                    topicId,
-                    now);
+            LOG.warn("topic {} was recreated: its id changed from {} to {}", topic, topicId, now);
             topicId = now;
             assignment.beginAnew(consumer.assignment());
         }
@@ -291,12 +287,15 @@ public final class SpanLogReader implements AutoCloseable {
             Set<Integer> before = ownerless;
             ownerless = admin.ownerless(group);
             if (ownerless.stream().anyMatch(before::contains)) {
-                LOG.warn("partitions {} have no member of {}: it is made to", ownerless, group);
+                LOG.warn(
+                        "partitions {} have no consumer in group {}; forcing a rebalance",
+                        ownerless,
+                        group);
                 ownerless = Set.of();
                 rebalance = true;
             }
         } catch (KafkaException e) {
-            LOG.debug("who has which partitions is not known", e);
+            LOG.debug("cannot describe the partition assignment", e);
         }
     }
 
@@ -309,7 +308,7 @@ public final class SpanLogReader implements AutoCloseable {
                 }
             }
         } catch (RetriableException e) {
-            LOG.debug("the leaders of {} are not known", topic, e);
+            LOG.debug("cannot find the leaders of {}", topic, e);
         }
         return false;
     }
@@ -390,7 +389,7 @@ public final class SpanLogReader implements AutoCloseable {
                 if (!partition.isOwned()) {
                     // Its owner may have committed more by now, which must not be taken back.
                     throw new CommitFailedException(
-                            "partition %d went to another member meanwhile, which commits what it finds done"
+                            "partition %d was reassigned in a rebalance; its new owner will commit"
                                     .formatted(partition.number()));
                 }
             }
@@ -414,7 +413,7 @@ public final class SpanLogReader implements AutoCloseable {
             consumer.close(
                     CloseOptions.timeout(CLOSE).withGroupMembershipOperation(leave.operation));
         } catch (KafkaException e) {
-            LOG.debug("the group was not left as it should be", e);
+            LOG.debug("leaving the consumer group failed", e);
         } finally {
             assignment.end();
         }

@@ -174,7 +174,7 @@ public final class SpanLogThread implements AutoCloseable {
         problem = "it is closed";
         try {
             if (thread.isAlive() && !thread.join(finish)) {
-                LOG.warn("{} does not end in time; what it does is given up", thread.getName());
+                LOG.warn("{} did not stop in time; abandoning its work", thread.getName());
                 thread.interrupt();
                 thread.join(END);
             }

@@ -105,14 +105,14 @@ public record SpanLogTopic(Uuid id, int partitions) {
                 new Wanted(
                         TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG,
                         TimestampType.LOG_APPEND_TIME.name,
-                        "records have the distributors' time, and one whose clock is ahead delays"
-                            + " blocks");
+                        "records carry the distributors' timestamps, so a distributor "
+                                + "whose clock is ahead delays blocks");
         Wanted size =
                 new Wanted(
                         TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
                         Integer.toString(RecordSizes.of(kafka).message()),
-                        "records that are too large for it are sent again in smaller ones, and a"
-                            + " span that is too large by itself is refused");
+                        "oversized records are split and sent again, and a single "
+                                + "oversized span is refused");
         // The time first: it cannot be made up for.
         List<List<Wanted>> choices =
                 List.of(List.of(time, size), List.of(time), List.of(size), List.of());

@@ -61,7 +61,7 @@ final class TakenOffsets {
                         if (failure == null) {
                             committed(taken);
                         } else {
-                            LOG.debug("offsets are not committed: {}", failure.getMessage());
+                            LOG.debug("committing offsets failed: {}", failure.getMessage());
                         }
                     });
         }
@@ -81,7 +81,7 @@ final class TakenOffsets {
             }
             committed(taken);
         } catch (KafkaException e) {
-            LOG.debug("offsets are not committed: {}", e.getMessage());
+            LOG.debug("committing offsets failed: {}", e.getMessage());
         }
     }
 

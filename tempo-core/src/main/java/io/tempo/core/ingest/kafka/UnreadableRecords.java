@@ -51,8 +51,8 @@ public final class UnreadableRecords {
         }
         silentUntil = now + LINE_EVERY_NANOS;
         log.error(
-                "the record at offset {} of partition {} of {} is left out ({} since the last such"
-                        + " line): {}",
+                "skipping the record at offset {} of partition {} of {} ({} skipped "
+                        + "since the last such message): {}",
                 record.offset(),
                 record.partition(),
                 record.topic(),
