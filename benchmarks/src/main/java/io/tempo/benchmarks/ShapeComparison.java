@@ -59,18 +59,21 @@ final class ShapeComparison {
 
     /** Lets each jar make its start-up cache, as an installation does. */
     void train() throws IOException, InterruptedException {
-        for (Path jar : jars) {
-            List<String> command = new ArrayList<>(command(jar));
-            command.add("train");
-            Path output = jar.resolveSibling("train.log");
-            ProcessBuilder training =
-                    new ProcessBuilder(command)
-                            .redirectErrorStream(true)
-                            .redirectOutput(output.toFile());
-            if (training.start().waitFor() != 0) {
-                throw new IOException("training failed; its output is in " + output);
-            }
+        all(List.of(() -> train(jars.get(0)), () -> train(jars.get(1))));
+    }
+
+    private static Void train(Path jar) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(command(jar));
+        command.add("train");
+        Path output = jar.resolveSibling("train.log");
+        ProcessBuilder training =
+                new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectOutput(output.toFile());
+        if (training.start().waitFor() != 0) {
+            throw new IOException("training failed; its output is in " + output);
         }
+        return null;
     }
 
     /** Prints a line for each shape. */

@@ -470,7 +470,7 @@ final class LiveTenant {
                 long low = columns.traceIdLow[t];
                 if (!segment.isCarried(t)
                         && traces.lastMillis(high, low) > lastAfter
-                        && traces.firstMillis(high, low) > firstAfter) {
+                        && traces.activeSinceMillis(high, low) > firstAfter) {
                     chosen[n++] = t;
                 }
             }

@@ -194,6 +194,11 @@ final class SegmentCompleter {
             throws IOException {
         SpanColumns columns = segment.columns();
         SpansByTrace spans = SpansByTrace.of(columns, chosen);
+        if (segment.cutReason == Segment.CutReason.MAX_BLOCK_BYTES
+                && spans.count(0, chosen.length) > columns.spanCount / 4) {
+            // They would fill the next head, and be copied again and again.
+            return;
+        }
         for (int from = 0; from < chosen.length; ) {
             int to = from + 1;
             while (to < chosen.length && spans.count(from, to + 1) <= SPANS_PER_CARRY) {

@@ -324,6 +324,33 @@ class LiveStoreTest {
     }
 
     @Test
+    void aTraceThatNeverEndsIsNotCarriedFromHeadToHead() throws Exception {
+        kit.start();
+        Set<LiveStoreKit.SpanKey> sent = new HashSet<>();
+        for (int second = 0; second < 130; second += 4) {
+            byte[] request = trace(1, second + 1, 1);
+            kit.push(request);
+            sent.addAll(keys(request));
+            kit.pass(Duration.ofSeconds(4));
+        }
+        assertThat(kit.counter("tempo_live_store_traces_carried_total")).isZero();
+        assertThat(kit.parts()).isEqualTo("LBBBB");
+        assertEachOnce(kit.everywhere(), sent);
+    }
+
+    @Test
+    void aTraceThatFillsAHeadIsNotCarriedOver() throws Exception {
+        kit.settings = kit.settings(50_000, 64 << 20, 64 << 20);
+        kit.start();
+        kit.push(trace(1, 1, 1));
+        kit.clock.advance(Duration.ofSeconds(2));
+        kit.push(trace(1, 2, 3_000));
+        kit.pass(Duration.ZERO);
+        assertThat(kit.counter("tempo_live_store_traces_carried_total")).isZero();
+        assertThat(kit.parts()).isEqualTo("B");
+    }
+
+    @Test
     void spansOverTheLimitsAreRefusedAndCounted() throws Exception {
         kit.policy =
                 TenantPolicy.of(new TenantPolicy.Limits(2000, 2, 0), DedicatedColumns.DEFAULTS);

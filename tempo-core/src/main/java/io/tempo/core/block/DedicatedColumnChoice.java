@@ -127,7 +127,9 @@ public final class DedicatedColumnChoice {
         int[] ofOtherType = countByKey(owners, otherType.valueType());
         Map<DedicatedColumn, Integer> counts = new HashMap<>();
         for (int key = 0; key < byKey.length; key++) {
-            if (byKey[key] > 0 && spans.strings.length(key) > 0) {
+            // Rare keys can be neither kept nor chosen, and there may be 100,000 of them.
+            boolean isRare = byKey[key] == 0 || (long) byKey[key] * RARE_ONE_IN < owners.count;
+            if (!isRare && spans.strings.length(key) > 0) {
                 String name = spans.strings.text(key);
                 boolean isService =
                         owners.scope == AttributeScope.RESOURCE

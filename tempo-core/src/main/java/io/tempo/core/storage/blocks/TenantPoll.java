@@ -9,6 +9,7 @@ import io.tempo.core.storage.ObjectInfo;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -95,7 +96,9 @@ final class TenantPoll {
                 if (!settings.fallback()) {
                     throw e;
                 }
-                LOG.warn("no index of tenant {}, listing its blocks: {}", tenant, e.getMessage());
+                // New tenants have no index yet, and there may be thousands of them.
+                LOG.atLevel(e instanceof NoSuchObjectException ? Level.DEBUG : Level.WARN)
+                        .log("no index of tenant {}, listing its blocks: {}", tenant, e.getMessage());
             }
         }
         Result found = list(tenant);
