@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.noop.NoopGauge;
 
 import java.time.Duration;
 import java.util.Locale;
@@ -48,21 +49,21 @@ public final class FrontendMetrics {
     }
 
     void queueLength(String tenant, int length) {
-        queueLengths
-                .computeIfAbsent(
-                        tenant,
-                        t -> {
-                            AtomicInteger gauge = new AtomicInteger();
-                            Gauge.builder(
-                                            "tempo_query_frontend_queue_length",
-                                            gauge,
-                                            AtomicInteger::get)
-                                    .description("Queries being answered or waiting.")
-                                    .tag("user", t)
-                                    .register(registry);
-                            return gauge;
-                        })
-                .set(length);
+        AtomicInteger value = queueLengths.computeIfAbsent(tenant, this::registerQueueLength);
+        if (value != null) {
+            value.set(length);
+        }
+    }
+
+    /** Null if the registry takes no more tenants, so that the map is bounded as well. */
+    private AtomicInteger registerQueueLength(String tenant) {
+        AtomicInteger value = new AtomicInteger();
+        Gauge gauge =
+                Gauge.builder("tempo_query_frontend_queue_length", value, AtomicInteger::get)
+                        .description("Queries being answered or waiting.")
+                        .tag("user", tenant)
+                        .register(registry);
+        return gauge instanceof NoopGauge ? null : value;
     }
 
     void discarded(String tenant) {
