@@ -90,7 +90,7 @@ class TraceTest {
                   "processes": {"p1": {"serviceName": "assistant"}}}]}
                 {"data": [{"spa\
                 """);
-        browser.see(".heading h1", "assistant Chat");
+        browser.see(".heading h1", "Chat");
         browser.see(".note", "the last record is incomplete");
         browser.drop(
                 "cut.json",

@@ -72,6 +72,23 @@ class ExportCommandTest {
     }
 
     @Test
+    void anUnreadableBlockIsNamedAndTheOthersAreExported() throws Exception {
+        GoldenBlock.put(folder, "vParquet5");
+        String damaged = "00000000-0000-0000-0000-000000000001";
+        Files.createFile(
+                Files.createDirectory(folder.resolve("blocks/single-tenant/" + damaged))
+                        .resolve("meta.json"));
+        Outcome outcome = exportStored("{ }");
+        assertThat(outcome.code()).isEqualTo(1);
+        assertThat(outcome.err()).contains("block " + damaged + " is left out");
+        assertThat(spans()).hasSize(GoldenTraces.SPANS);
+
+        String storage = "--storage.trace.local.path=" + folder.resolve("blocks");
+        assertThat(export("{ }", storage, "--tenant=typo").err())
+                .contains("tenant typo has no blocks; the tenants are: single-tenant");
+    }
+
+    @Test
     void aServerAndItsStorageGiveTheSameAndReceiversTakeIt() throws Exception {
         GoldenBlock.put(folder, "vParquet5");
         assertThat(exportStored("{ }").out())

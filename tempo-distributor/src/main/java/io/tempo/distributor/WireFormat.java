@@ -6,17 +6,17 @@ import io.tempo.core.server.RequestException;
 import io.tempo.distributor.format.OtlpAssembler;
 
 /**
- * How a client writes spans and reads answers. Receivers and the distributor see OTLP protobuf, a
- * {@link Receipt} and a {@link RequestException}; everything else about a format is in its
- * implementation. Thread-safe.
+ * The encoding of a client's requests and of their answers. Receivers and the distributor see OTLP
+ * protobuf, a {@link Receipt} and a {@link RequestException}; everything else about a format is in
+ * its implementation. Thread-safe.
  */
 interface WireFormat {
 
     /**
-     * Gives a request as an encoded {@code ExportTraceServiceRequest}. Formats that are OTLP
+     * Converts a request to an encoded {@code ExportTraceServiceRequest}. Formats that are OTLP
      * protobuf already return the same array: bodies are not copied.
      *
-     * @param body unpacked; its first {@code length} bytes
+     * @param body uncompressed; its first {@code length} bytes
      * @param memory is charged for a conversion that can be larger than the body
      * @throws RequestException INVALID_ARGUMENT if the body is not of this format
      */
@@ -36,7 +36,7 @@ interface WireFormat {
     record OtlpRequest(byte[] bytes, int length) {}
 
     /**
-     * What a client is sent.
+     * An answer to a client.
      *
      * @param httpStatus means nothing over gRPC, as does {@code type}
      */

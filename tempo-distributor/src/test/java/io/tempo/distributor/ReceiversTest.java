@@ -208,6 +208,16 @@ class ReceiversTest {
     }
 
     @Test
+    void aRequestWithContentButNoSpansIsNoPlainSuccess() throws Exception {
+        var jaeger = post(JSON, "{\"data\": [{\"spans\": []}]}".getBytes(StandardCharsets.UTF_8));
+        assertThat(jaeger.statusCode()).isEqualTo(400);
+        assertThat(text(jaeger)).contains("no OTLP spans found", "/data", "tempo import");
+        var empty = post(PROTOBUF, Requests.of(0).toByteArray());
+        assertThat(empty.statusCode()).isEqualTo(200);
+        assertThat(text(empty)).contains("the request contains no spans");
+    }
+
+    @Test
     void refusesOtherMethodsTypesAndPaths() throws Exception {
         assertThat(post("text/plain", new byte[0]).statusCode()).isEqualTo(415);
         URI base = URI.create("http://localhost:" + httpPort);

@@ -19,7 +19,7 @@ final class AttributeTexts {
     private final SpanColumns columns;
     private final ByteDictionary texts = new ByteDictionary();
 
-    /** By id in the columns: id here and one, or 0. */
+    /** For each string id of the columns, its id here plus one; 0 if it has none yet. */
     private final int[] known;
 
     AttributeTexts(SpanColumns columns) {
@@ -27,7 +27,7 @@ final class AttributeTexts {
         this.known = new int[columns.strings.size()];
     }
 
-    /** Everything that got an id. */
+    /** All texts that have an id. */
     ByteStrings strings() {
         return texts.strings();
     }

@@ -5,7 +5,7 @@ import io.tempo.core.columns.TraceLayout;
 
 import java.io.IOException;
 
-/** Counts what goes to another output. */
+/** Counts the traces and spans that are written to another output. */
 final class CountedOutput implements TraceOutput {
 
     private final TraceOutput output;

@@ -52,7 +52,7 @@ final class LeafBuilder {
         definition[entries++] = (byte) definitionLevel;
     }
 
-    /** What was added. */
+    /** The entries added so far. */
     LeafData build(ByteStrings texts) {
         boolean isText = leaf.type() == PhysicalType.BYTE_ARRAY;
         int[] ids = null;

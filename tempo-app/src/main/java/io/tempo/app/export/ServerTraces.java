@@ -31,14 +31,14 @@ import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
 /**
- * Traces of a running server: searches for them, the newest first, and asks for each by its id. A
- * search gives so many at most, so the next one ends where the oldest of the last one begins.
+ * Traces of a running server: searches for them, newest first, and fetches each by its id. A search
+ * has a limit, so the next one ends at the start of the oldest trace found so far.
  */
 final class ServerTraces implements TraceSource {
 
     private static final int PAGE = 1000;
 
-    /** Traces that are asked for at the same time. */
+    /** Traces that are fetched concurrently. */
     private static final int REQUESTS = 4;
 
     private static final long SECOND = 1_000_000_000;
@@ -54,14 +54,14 @@ final class ServerTraces implements TraceSource {
     private record Found(String id, long startNanos, long durationNanos) {}
 
     /**
-     * @param warnings takes a line for each thing that is missing from the answer
+     * @param warnings gets a message for each partial answer
      */
     ServerTraces(TempoApi api, String query, TimeRange range, Consumer<String> warnings) {
         this(api, query, range, PAGE, warnings);
     }
 
     /**
-     * @param page traces that a search gives at most
+     * @param page the limit of each search
      */
     ServerTraces(TempoApi api, String query, TimeRange range, int page, Consumer<String> warnings) {
         this.api = api;
@@ -73,7 +73,7 @@ final class ServerTraces implements TraceSource {
 
     @Override
     public void read(TraceOutput output) throws IOException, CommandFailedException {
-        // When the traces begin that are read already, and that another search may give again.
+        // Start times of exported traces that a later search may return again.
         Map<String, Long> known = new HashMap<>();
         long end = range.endSeconds();
         long longest = 0;
@@ -87,7 +87,7 @@ final class ServerTraces implements TraceSource {
                 return;
             }
             if (fresh.isEmpty()) {
-                // More than that begin in the time that is asked for again.
+                // More traces than the limit start in the overlap with the previous search.
                 limit = Math.multiplyExact(limit, 2);
                 continue;
             }
@@ -97,7 +97,7 @@ final class ServerTraces implements TraceSource {
             }
             // Spans that match may be in blocks that begin after their trace does.
             end = Math.min(end, (found.getLast().startNanos + longest) / SECOND + 1);
-            // The last second counts as a whole.
+            // The end of the range includes its whole second.
             long asked = (end + 1) * SECOND;
             known.values().removeIf(start -> start > asked);
         }
@@ -121,8 +121,8 @@ final class ServerTraces implements TraceSource {
                             (trace.path("durationMs").asLong() + 1) * MILLI);
             if (!traces.isEmpty() && found.startNanos > traces.getLast().startNanos) {
                 throw new CommandFailedException(
-                        "the traces of this query do not come in order of time: leave out its hint"
-                                + " \"order\"");
+                        "the results of this query are not ordered by time: remove its hint"
+                            + " \"order\"");
             }
             traces.add(found);
         }

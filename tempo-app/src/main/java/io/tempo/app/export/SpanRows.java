@@ -145,7 +145,7 @@ final class SpanRows {
     }
 
     /**
-     * Adds a map. Of a key that is there twice the first value counts, as in queries.
+     * Adds a map. For a duplicate key the first value wins, as in queries.
      *
      * @param key the leaf of keys; that of values is the next
      * @param repetition level of the map's first entry

@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
 
-/** A Parquet file with a row for each span. In memory are the spans of one row group. */
+/** A Parquet file with a row for each span. Buffers one row group. */
 final class SpanTableFile implements TraceOutput {
 
     private static final int ROWS = 1 << 16;

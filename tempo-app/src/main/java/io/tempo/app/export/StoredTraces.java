@@ -39,7 +39,7 @@ import java.util.function.Consumer;
  */
 final class StoredTraces implements TraceSource {
 
-    /** Other parts of a trace are looked for in blocks no further from the range. */
+    /** Blocks this close to the time range are read too, for other parts of its traces. */
     private static final long REACH_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private static final int ROWS = 1 << 10;
@@ -53,7 +53,7 @@ final class StoredTraces implements TraceSource {
     private final Consumer<String> skipped;
 
     /**
-     * @param skipped is told, by any thread, of each block that cannot be read
+     * @param skipped gets a message, on any thread, for each block that cannot be read
      * @throws CommandFailedException if the query is wrong
      */
     StoredTraces(

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A folder that is gone when this is closed, or when the process is told to end. */
+/** A folder that is deleted on close, or when the process shuts down. */
 record TemporaryFolder(Path path, Thread atExit) implements AutoCloseable {
 
     static TemporaryFolder create(String prefix) throws IOException {
@@ -30,7 +30,7 @@ record TemporaryFolder(Path path, Thread atExit) implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException ending) {
-            // Then it runs now.
+            // The JVM is shutting down, and the hook is already running.
         }
     }
 }

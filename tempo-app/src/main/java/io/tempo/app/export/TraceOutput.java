@@ -11,10 +11,10 @@ interface TraceOutput extends AutoCloseable {
     /** Adds the traces of a layout. */
     void write(SpanColumns columns, TraceLayout layout) throws IOException;
 
-    /** Writes what is still to be written; the stream stays open. */
+    /** Writes the buffered data; the stream stays open. */
     void finish() throws IOException;
 
-    /** Lets go of memory; without {@link #finish}, the file is not whole. */
+    /** Releases memory; without {@link #finish}, the file is incomplete. */
     @Override
     void close();
 }

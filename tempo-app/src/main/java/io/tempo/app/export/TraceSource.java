@@ -4,11 +4,11 @@ import io.tempo.app.terminal.CommandFailedException;
 
 import java.io.IOException;
 
-/** Where the traces that match a query come from. */
+/** A source of the traces that match a query. */
 interface TraceSource {
 
     /**
-     * Gives each matching trace to an output once, whole.
+     * Writes each matching trace to an output, once and complete.
      *
      * @throws CommandFailedException if the source refuses the query
      * @throws IOException if the traces cannot be read or written

@@ -1,6 +1,6 @@
 /**
- * The {@code export} command: writes the traces that match a query to a file that other programs
- * read. Traces come from a running server or from object storage, one after another or a few at a
- * time, and go out likewise, however many there are.
+ * The commands {@code export}, which writes the traces that match a query to a file, and {@code
+ * import}, which sends saved traces to a server. Both stream, so memory does not grow with the
+ * number of traces.
  */
 package io.tempo.app.export;

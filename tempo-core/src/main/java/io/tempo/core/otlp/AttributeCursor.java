@@ -15,7 +15,7 @@ public final class AttributeCursor {
     private int keyOffset;
     private int keyLength;
 
-    // Where the value of the KeyValue is that was split last.
+    // The range of the value of the last KeyValue that was split.
     private int valueFrom;
     private int valueEnd;
 

@@ -9,8 +9,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 
 /**
- * The keys of the attributes that somebody reads of every span, numbered from 0 on. A look at its
- * length mostly tells that a key is none of them. Thread-safe.
+ * A set of attribute keys to read from every span, numbered from 0. Most other keys are rejected by
+ * their length alone. Thread-safe.
  */
 public final class AttributeKeys {
 

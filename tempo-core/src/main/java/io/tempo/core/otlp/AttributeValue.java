@@ -8,7 +8,7 @@ import java.util.Base64;
 
 /**
  * An attribute's value, read where it lies in the bytes of a checked request; scalars cost no
- * object. {@link #read} replaces what was read before. Not thread-safe.
+ * object. {@link #read} replaces the previous value. Not thread-safe.
  */
 public final class AttributeValue {
 

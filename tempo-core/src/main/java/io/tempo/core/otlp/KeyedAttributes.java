@@ -3,8 +3,8 @@ package io.tempo.core.otlp;
 import java.util.Arrays;
 
 /**
- * Where the values of some {@link AttributeKeys} lie that a span or a resource has. Of a key that
- * occurs several times, the first counts. Not thread-safe.
+ * The positions of a span's or resource's values for some {@link AttributeKeys}. For a duplicate
+ * key the first value wins. Not thread-safe.
  */
 public final class KeyedAttributes {
 

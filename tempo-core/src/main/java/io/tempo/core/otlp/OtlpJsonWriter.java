@@ -12,7 +12,7 @@ import java.util.HexFormat;
 
 /**
  * Writes traces as OTLP/JSON (OTLP specification, "JSON Protobuf Encoding"): ids in hexadecimal,
- * enums as numbers, 64-bit integers as text. What {@link OtlpJson} makes of it is the same trace,
+ * enums as numbers, 64-bit integers as text. {@link OtlpJson} reads it back as the same trace,
  * without ids of links that have a wrong length.
  */
 public final class OtlpJsonWriter {

@@ -5,9 +5,9 @@ import io.tempo.core.model.BigEndian;
 import java.util.List;
 
 /**
- * The fields of one span after another, read where they lie in a request, for those who need a few
- * of them and nothing else: {@link #begin} with a request, then {@link #read} its spans. All fields
- * are those of the span that was read last; an absent one is 0, an absent text has length 0.
+ * Reads a few fields of each span in place, without decoding the request: {@link #begin} with a
+ * request, then {@link #read} its spans. All fields are those of the span that was read last; an
+ * absent one is 0, an absent text has length 0.
  *
  * <p>Cost per span: a look at each of its fields, of which most are skipped; nothing is allocated.
  * Not thread-safe.

@@ -167,7 +167,11 @@ public final class TraceRouter implements SpanSink {
 
         private void await(int member, int spans, CompletableFuture<PushResult> result) {
             try {
-                result.join().refusals().forEach(r -> refusals.merge(r.reason(), r, Request::sum));
+                for (PushResult.Refusal r : result.join().refusals()) {
+                    // Its indexes would be those of a part, not of the request.
+                    var counted = new PushResult.Refusal(r.reason(), r.spans(), r.message());
+                    refusals.merge(r.reason(), counted, Request::sum);
+                }
             } catch (CompletionException e) {
                 if (!(e.getCause() instanceof IngestBackpressureException refusal)) {
                     throw e;

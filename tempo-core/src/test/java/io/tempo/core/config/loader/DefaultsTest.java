@@ -158,6 +158,8 @@ class DefaultsTest {
         assertThat(config.overrides().defaults().ingestion().burstSizeBytes())
                 .isEqualTo(10_000_000_000L);
         assertThat(config.overrides().defaults().ingestion().maxTracesPerUser()).isZero();
+        assertThat(config.overrides().defaults().global().maxBytesPerTrace()).isEqualTo(250_000_000);
+        assertThat(config.distributor().maxAttributeBytes()).isEqualTo(4_000_000);
         assertThat(loaded.effective().yaml("diff")).isEqualTo("{}\n");
     }
 
