@@ -9,7 +9,6 @@ import com.linecorp.armeria.common.HttpHeaders;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.SessionProtocol;
-import com.linecorp.armeria.common.grpc.protocol.StatusMessageEscaper;
 
 import io.netty.handler.ssl.SslContextBuilder;
 import io.tempo.core.config.ForwarderConfig;
@@ -154,10 +153,7 @@ final class Forwarder implements AutoCloseable {
         }
         return status.equals("0")
                 ? null
-                : "gRPC status %s: %s"
-                        .formatted(
-                                status,
-                                StatusMessageEscaper.unescape(result.get("grpc-message", "")));
+                : "gRPC status %s: %s".formatted(status, result.get("grpc-message", ""));
     }
 
     /** Does not wait for the connections to close, which takes seconds. */
