@@ -86,7 +86,7 @@ record BucketSegmentLog(BucketLog log, TenantId tenant, UUID storedBlock) implem
     /** Writes the {@link #COMMIT}, and waits until it is durable. */
     void commit(BlockMeta meta) throws IOException {
         append(COMMIT, new byte[0], ByteBuffer.wrap(BlockMetaJson.write(meta)));
-        log.sync();
+        log.syncNow();
     }
 
     private static ByteBuffer request(SpanBatch batch) {

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.block.BlockWriter;
@@ -21,10 +20,6 @@ import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.livestore.bucketlog.LogRecord;
 import io.tempo.livestore.bucketlog.SealedLog;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -40,6 +35,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Turns the log of another incarnation into stored blocks.
@@ -68,6 +66,7 @@ record LogTakeover(
         int parallelism) {
     private static final Logger LOG = LoggerFactory.getLogger(LogTakeover.class);
     private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int SMALL_SEGMENT_BYTES = 1 << 20;
 
     /**
      * The outcome of a takeover.
@@ -104,6 +103,13 @@ record LogTakeover(
         final Map<UUID, List<SealedLog.Place>> records = new HashMap<>();
         final Map<UUID, List<SealedLog.Place>> carriedOut = new HashMap<>();
         final Map<UUID, SealedLog.Place> commits = new HashMap<>();
+
+        boolean isSmall(UUID segment) {
+            return records.getOrDefault(segment, List.of()).stream()
+                            .mapToLong(SealedLog.Place::length)
+                            .sum()
+                    < SMALL_SEGMENT_BYTES;
+        }
 
         void add(LogRecord record, SealedLog.Place place) {
             tenants.put(record.segment(), record.tenant());
@@ -142,10 +148,12 @@ record LogTakeover(
         Files.createDirectories(scratch);
         try {
             lost = log.read(scratch, parallelism, index::add);
-            Concurrently.forEach(
-                    index.tenants.keySet(),
-                    settings.completeBlockConcurrency(),
-                    segment -> block(segment, index).ifPresent(blocks::add));
+            // Small segments mostly wait for the store; large ones need memory and processors.
+            Map<Boolean, List<UUID>> small =
+                    index.tenants.keySet().stream().collect(Collectors.partitioningBy(index::isSmall));
+            Concurrently.Work<UUID> rebuild = id -> block(id, index).ifPresent(blocks::add);
+            Concurrently.forEach(small.get(false), settings.completeBlockConcurrency(), rebuild);
+            Concurrently.forEach(small.get(true), parallelism, rebuild);
         } finally {
             FileTrees.delete(scratch);
         }

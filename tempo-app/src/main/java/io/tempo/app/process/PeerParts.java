@@ -90,7 +90,7 @@ final class PeerParts implements RecentParts {
         peer =
                 new Peer(
                         backend.store().objects(),
-                        poller::poll,
+                        poller::pollForNewBlocks,
                         store,
                         client,
                         times,

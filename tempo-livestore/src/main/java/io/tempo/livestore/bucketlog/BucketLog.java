@@ -39,7 +39,7 @@ public final class BucketLog {
 
     private static final int OBJECT_BYTES = 8 << 20;
 
-    /** Full objects that may wait to be written before further requests wait, too. */
+    /** Closed objects that may wait to be written before further requests wait, too. */
     private static final int BACKLOG = 2;
 
     private static final long SYNC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -186,7 +186,7 @@ public final class BucketLog {
     public void awaitRoom() throws IOException {
         lock.lock();
         try {
-            if (isStalled() || closed.size() >= BACKLOG) {
+            if (isStalled() || closed.size() > BACKLOG) {
                 syncUpTo(Math.max(recordsEnd, openNumber()));
             }
         } finally {
@@ -203,6 +203,19 @@ public final class BucketLog {
     public void sync() throws IOException {
         lock.lock();
         try {
+            syncUpTo(recordsEnd);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** As {@link #sync}, without waiting for the interval; for callers that hold up other work. */
+    public void syncNow() throws IOException {
+        lock.lock();
+        try {
+            if (!open.isEmpty()) {
+                closeObject();
+            }
             syncUpTo(recordsEnd);
         } finally {
             lock.unlock();

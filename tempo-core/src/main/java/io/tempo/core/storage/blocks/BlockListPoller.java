@@ -159,6 +159,16 @@ public final class BlockListPoller implements AutoCloseable {
         }
     }
 
+    /**
+     * As {@link #poll}, when blocks are known to have been added that no other source of answers
+     * has. The list of a tenant that fails is reported as incomplete at once.
+     */
+    public synchronized void pollForNewBlocks() throws IOException {
+        poll();
+        ages = ages.distrustingFailed();
+        list.aged(ages);
+    }
+
     private void pollTenants() throws IOException {
         Timer.Sample sample = Timer.start();
         Instant began = clock.instant();

@@ -47,6 +47,13 @@ record PollAges(Duration reliable, Instant last, Map<TenantId, Instant> failing)
         return new PollAges(reliable, began, Map.copyOf(failingNow));
     }
 
+    /** The same, but the lists of failing tenants count as unknown until they are polled again. */
+    PollAges distrustingFailed() {
+        Map<TenantId, Instant> unknown = new HashMap<>();
+        failing.keySet().forEach(tenant -> unknown.put(tenant, Instant.MIN));
+        return new PollAges(reliable, last, Map.copyOf(unknown));
+    }
+
     private Instant last(TenantId tenant) {
         return failing.getOrDefault(tenant, last);
     }

@@ -216,6 +216,25 @@ class BlockListPollerTest {
     }
 
     @Test
+    void aTenantThatFailsWhileNewBlocksAreExpectedIsIncompleteAtOnce() throws IOException {
+        put(A);
+        put(B);
+        poller.poll();
+        objects.failWhen(
+                (operation, key) -> {
+                    if (operation.equals("list") && key.equals("a/")) {
+                        throw new IOException("unreachable");
+                    }
+                });
+        poller.pollForNewBlocks();
+        assertThat(list.known(A).missing()).isNotEmpty();
+        assertThat(list.known(B).missing()).isEmpty();
+        objects.heal();
+        poller.poll();
+        assertThat(list.known(A).missing()).isEmpty();
+    }
+
+    @Test
     void whenTooManyTenantsFailNothingChanges() throws IOException {
         put(A);
         put(B);
