@@ -49,7 +49,7 @@ spec:
             httpGet: {path: /ready, port: http}
             periodSeconds: 2
           livenessProbe:
-            httpGet: {path: /api/status/buildinfo, port: http}
+            httpGet: {path: /status/version, port: http}
             initialDelaySeconds: 30
             timeoutSeconds: 5
           resources:
