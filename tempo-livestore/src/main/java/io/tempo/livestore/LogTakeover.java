@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.block.BlockWriter;
@@ -20,6 +21,10 @@ import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.livestore.bucketlog.LogRecord;
 import io.tempo.livestore.bucketlog.SealedLog;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -36,8 +41,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Turns the log of another incarnation into stored blocks.
@@ -150,7 +153,8 @@ record LogTakeover(
             lost = log.read(scratch, parallelism, index::add);
             // Small segments mostly wait for the store; large ones need memory and processors.
             Map<Boolean, List<UUID>> small =
-                    index.tenants.keySet().stream().collect(Collectors.partitioningBy(index::isSmall));
+                    index.tenants.keySet().stream()
+                            .collect(Collectors.partitioningBy(index::isSmall));
             Concurrently.Work<UUID> rebuild = id -> block(id, index).ifPresent(blocks::add);
             Concurrently.forEach(small.get(false), settings.completeBlockConcurrency(), rebuild);
             Concurrently.forEach(small.get(true), parallelism, rebuild);
