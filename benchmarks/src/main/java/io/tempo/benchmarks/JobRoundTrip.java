@@ -94,7 +94,7 @@ final class JobRoundTrip {
         long start = metas.stream().mapToLong(m -> m.startTime().getEpochSecond()).min().orElse(0);
         long end = metas.stream().mapToLong(m -> m.endTime().getEpochSecond()).max().orElse(0) + 1;
         String window = "&start=" + start + "&end=" + end;
-        questions.put("trace that is nowhere", "/api/v2/traces/0123456789abcdef0123456789abcdef");
+        questions.put("trace that does not exist", "/api/v2/traces/0123456789abcdef0123456789abcdef");
         questions.put("search, few hits", search("{ name = \"nothing\" }", window));
         questions.put("search, newest", search("{ }", window));
         questions.put(

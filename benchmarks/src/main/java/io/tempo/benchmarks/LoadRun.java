@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
  *
  * @param seed distinguishes its traces from those of other runs
  * @param startSeconds unix seconds; all spans lie between this and {@code endSeconds}
- * @param spans how many the server has taken
+ * @param spans how many the server has accepted
  */
 record LoadRun(long seed, long startSeconds, long endSeconds, long spans, double spansPerSecond) {
 
@@ -31,7 +31,7 @@ record LoadRun(long seed, long startSeconds, long endSeconds, long spans, double
     private static final long MARGIN_SECONDS = 10;
 
     /**
-     * Sends about as many spans as fast as they are taken.
+     * Sends about this many spans, as fast as the server accepts them.
      *
      * @param jar {@code tempo.jar}
      * @param otlp {@code http://localhost:4318}
@@ -53,7 +53,7 @@ record LoadRun(long seed, long startSeconds, long endSeconds, long spans, double
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         Matcher report = REPORT.matcher(output);
         if (process.waitFor() != 0 || !report.find()) {
-            throw new IOException("the server did not take all spans: " + output.strip());
+            throw new IOException("the server did not accept all spans: " + output.strip());
         }
         return new LoadRun(
                 seed,

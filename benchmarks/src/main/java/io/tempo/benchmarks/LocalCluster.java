@@ -81,7 +81,7 @@ final class LocalCluster implements AutoCloseable {
         return command;
     }
 
-    /** Runs the jar, with its output in a file of that name. */
+    /** Runs the jar, with its output in a file of the given name. */
     Process process(String name, String... arguments) throws IOException {
         return new ProcessBuilder(command(arguments))
                 .redirectErrorStream(true)
@@ -143,7 +143,7 @@ final class LocalCluster implements AutoCloseable {
                         directory.toAbsolutePath());
     }
 
-    /** The status and, from the second line on, the body; or why there is no answer. */
+    /** The status and, from the second line on, the body; or the reason why the request failed. */
     String get(String target, String path) throws InterruptedException {
         try {
             HttpResponse<String> response =
@@ -156,12 +156,12 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Where the distributor takes OTLP/HTTP. */
+    /** The distributor's OTLP/HTTP address. */
     URI otlp() {
         return URI.create("http://localhost:" + OTLP_PORT);
     }
 
-    /** Where a component answers HTTP. */
+    /** A component's HTTP address. */
     URI address(String target) {
         return URI.create("http://localhost:" + (FIRST_PORT + TARGETS.indexOf(target)));
     }

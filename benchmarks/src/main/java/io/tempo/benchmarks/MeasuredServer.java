@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A server with Tempo's API, started by a command of its own. Its working folder has its data, and
- * stays from one start to the next.
+ * A server with Tempo's API, started by any command. Its working folder holds its data, and is kept
+ * across restarts.
  */
 final class MeasuredServer implements AutoCloseable {
 
@@ -51,9 +51,9 @@ final class MeasuredServer implements AutoCloseable {
     }
 
     /**
-     * Starts it, and waits until it takes spans and answers.
+     * Starts the server, and waits until it accepts spans and queries.
      *
-     * @param folder has its data, its output and its cache, each in a folder of its own
+     * @param folder holds its data, output and cache, each in a subfolder
      */
     static MeasuredServer start(List<String> command, Path folder, ServerApi api)
             throws IOException, InterruptedException {
@@ -75,10 +75,7 @@ final class MeasuredServer implements AutoCloseable {
         return folder.resolve("data");
     }
 
-    /**
-     * The size of all files that the server keeps; a file with several names counts once, and a
-     * block that was merged into another not at all, under any of its names.
-     */
+    /** The size of the server's files. Hard links count once, and compacted blocks do not count. */
     static long dataBytes(Path folder) throws IOException {
         Map<Object, Long> sizes = new HashMap<>();
         try (Stream<Path> files = Files.walk(data(folder))) {
@@ -92,7 +89,7 @@ final class MeasuredServer implements AutoCloseable {
         return sizes.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** From the start of the process. */
+    /** The time since the process started. */
     double readySeconds() {
         return readySeconds;
     }
@@ -138,7 +135,7 @@ final class MeasuredServer implements AutoCloseable {
         jvm.onExit().join();
     }
 
-    /** Waits until it has nothing to do for some seconds, or for five minutes at most. */
+    /** Waits until the server has been idle for a few seconds, for at most five minutes. */
     void awaitIdle() throws InterruptedException {
         double before = cpuSeconds();
         for (int waited = 0; waited < PATIENCE_SECONDS; waited += IDLE_SECONDS) {
@@ -152,9 +149,9 @@ final class MeasuredServer implements AutoCloseable {
     }
 
     /**
-     * Ends the process in order, so that everything it has taken is stored.
+     * Stops the process gracefully, so that all accepted spans are stored.
      *
-     * @return the CPU seconds that it has used from its start to its end
+     * @return the CPU seconds that it used from start to exit
      */
     double stop() throws IOException, InterruptedException {
         double cpu = cpuSeconds();
@@ -163,7 +160,7 @@ final class MeasuredServer implements AutoCloseable {
         while (!process.waitFor(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
             cpu = Math.max(cpu, cpuSeconds());
             if (System.nanoTime() > deadline) {
-                throw new IOException("the server does not end; its output is in " + output);
+                throw new IOException("the server did not stop; its output is in " + output);
             }
         }
         return cpu;

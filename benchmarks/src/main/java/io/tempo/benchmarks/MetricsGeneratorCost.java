@@ -14,11 +14,11 @@ import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.metricsgen.MetricsGenerator;
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.NativeHistogram;
 import io.tempo.metricsgen.series.SampleSink;
+import io.tempo.metricsgen.series.SeriesExemplar;
 
 import java.lang.management.ManagementFactory;
 import java.time.Clock;
@@ -85,12 +85,13 @@ public final class MetricsGeneratorCost {
         public void family(String name, MetricType type, String help) {}
 
         @Override
-        public void sample(Labels labels, double value, Exemplar exemplar) {
+        public void sample(Labels labels, double value, SeriesExemplar exemplar) {
             samples++;
         }
 
         @Override
-        public void histogram(Labels labels, NativeHistogram histogram, List<Exemplar> exemplars) {
+        public void histogram(
+                Labels labels, NativeHistogram histogram, List<SeriesExemplar> exemplars) {
             samples++;
         }
 

@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Optional;
 
-/** Asks a server with Tempo's API over HTTP. */
+/** An HTTP client of Tempo's API. */
 final class ServerApi implements AutoCloseable {
 
     private static final String JSON = "application/json";
@@ -42,14 +42,14 @@ final class ServerApi implements AutoCloseable {
 
     /**
      * @param api {@code http://localhost:3200}
-     * @param otlp where it takes OTLP/HTTP: {@code http://localhost:4318}
+     * @param otlp the OTLP/HTTP address: {@code http://localhost:4318}
      */
     ServerApi(URI api, URI otlp) {
         this.api = api;
         this.otlp = otlp;
     }
 
-    /** Whether it takes spans and answers. */
+    /** Whether the server accepts spans and queries. */
     boolean isReady() throws InterruptedException {
         HttpRequest nothing =
                 HttpRequest.newBuilder(otlp.resolve("/v1/traces"))
@@ -72,7 +72,7 @@ final class ServerApi implements AutoCloseable {
     }
 
     /**
-     * Sends spans, again after a second while the server asks for that.
+     * Sends spans, and retries every second while the server refuses them temporarily.
      *
      * @return how often the request was refused
      * @throws IOException unless all its spans were accepted in the end

@@ -18,14 +18,14 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 
 /**
- * Measures a server with Tempo's API: starts it, sends spans, asks, and prints what that took and
- * cost. Linux only.
+ * Measures a server with Tempo's API: starts it, sends spans, runs queries, and prints times and
+ * resource usage. Linux only.
  */
 @Command(
         name = "ServerBenchmark",
         description = {
-            "Starts a server with Tempo's API some times, sends it spans and questions, and prints"
-                    + " what that takes.",
+            "Starts a server with Tempo's API several times, sends it spans and queries, and prints"
+                    + " times and resource usage.",
             "It runs in a new folder, where it must keep its data: as it does by default, or by"
                     + " relative paths in its configuration.",
             "With --compare it runs two jars side by side on each shape of traffic instead, and"
@@ -48,10 +48,10 @@ public final class ServerBenchmark implements Callable<Integer> {
             description = "the server's command after --: -- java -jar tempo.jar")
     private List<String> command;
 
-    @Option(names = "--api", description = "where it answers")
+    @Option(names = "--api", description = "the address of its HTTP API")
     private URI api = URI.create("http://localhost:3200");
 
-    @Option(names = "--otlp", description = "where it takes OTLP/HTTP")
+    @Option(names = "--otlp", description = "the address of its OTLP/HTTP receiver")
     private URI otlp = URI.create("http://localhost:4318");
 
     @Option(names = "--load-jar", description = "the tempo.jar whose loadgen sends the spans")
@@ -78,7 +78,7 @@ public final class ServerBenchmark implements Callable<Integer> {
     @Option(names = "--untrained", description = "compare without trained start-up caches")
     private boolean untrained;
 
-    /** A question to the server. */
+    /** A query to the server. */
     @FunctionalInterface
     private interface Question {
         void ask(String query, long startSeconds, long endSeconds)
@@ -198,7 +198,7 @@ public final class ServerBenchmark implements Callable<Integer> {
         }
     }
 
-    /** The mean of so many random traces, in milliseconds. */
+    /** The mean lookup time of this many random traces, in milliseconds. */
     private static double traces(ServerApi api, List<LoadRun> loads, Random random, int count)
             throws IOException, InterruptedException {
         long nanos = 0;

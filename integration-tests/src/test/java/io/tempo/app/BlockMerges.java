@@ -21,8 +21,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Merges the blocks of a running tempo as another process on the same store would, and deletes what
- * it has merged much sooner than anybody else, while a test asks the tempo.
+ * Compacts the blocks of a running Tempo as another process on the same store would, and deletes
+ * the inputs much sooner than usual, while a test runs queries.
  */
 final class BlockMerges implements AutoCloseable {
 

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A whole tempo in a process of its own, so that it can be killed. */
+/** A whole Tempo in a child process, so that it can be killed. */
 final class ChildTempo implements AutoCloseable {
 
     private final ChildJvm process;

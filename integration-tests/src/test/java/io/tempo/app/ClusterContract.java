@@ -33,8 +33,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * What a tempo of one process a component does: it answers as a single process, and has every
- * acknowledged span once, whatever is killed.
+ * The contract of a cluster with one process per component: it answers like a single process, and
+ * has every acknowledged span once, whichever process is killed.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

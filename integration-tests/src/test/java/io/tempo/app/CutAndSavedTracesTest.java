@@ -20,7 +20,7 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Saved files on their way into a server, and what a reader learns of limits and split spans. */
+/** Importing saved files, and how readers see truncation and split spans. */
 class CutAndSavedTracesTest {
 
     private static final String LIMITS =

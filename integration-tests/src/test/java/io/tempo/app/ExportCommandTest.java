@@ -21,7 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** What {@code tempo export} writes of a server's traces, and of the blocks of a folder. */
+/** {@code tempo export} from a server and from the blocks of a folder. */
 class ExportCommandTest {
 
     private static final String RANGE = "--start=2026-11-01T09:00:00Z --end=2026-11-01T11:00:00Z";
@@ -121,7 +121,7 @@ class ExportCommandTest {
         GoldenBlock.put(folder, "vParquet5");
         Outcome wrong = exportStored("{ nonsense }");
         assertThat(wrong.code()).isOne();
-        assertThat(wrong.err()).startsWith("the query is wrong: ").hasLineCount(1);
+        assertThat(wrong.err()).startsWith("invalid query: ").hasLineCount(1);
         assertThat(file()).hasContent("before");
         try (var files = Files.list(folder)) {
             assertThat(files.map(f -> f.getFileName().toString()))

@@ -29,8 +29,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What Grafana asks a Prometheus server about a small shop whose spans were sent to a single
- * process: one sends its series there, another is scraped.
+ * Grafana's Prometheus queries about a small shop whose spans were sent to a single process, by
+ * remote write and by scraping.
  */
 class MetricsFromTracesTest {
 

@@ -25,7 +25,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
-/** The outline of a trace, held against the whole trace. */
+/** Compares the outline of a trace with the whole trace. */
 class OutlineTest {
 
     private static final TraceId TRACE = TraceId.fromHex("0a11ce");

@@ -113,10 +113,10 @@ final class TargetsTest {
             start(target);
         }
         config.frontend("localhost:" + processes.get("query-frontend").grpcPort());
-        assertUnready("distributor", "cannot be written to");
-        assertUnready("live-store", "cannot be read");
-        assertUnready("block-builder", "cannot be read");
-        assertUnready("metrics-generator", "cannot be read");
+        assertUnready("distributor", "cannot write to the span log");
+        assertUnready("live-store", "cannot read the span log");
+        assertUnready("block-builder", "cannot read the span log");
+        assertUnready("metrics-generator", "cannot read the span log");
         assertUnready("query-frontend", "no querier is connected");
         checkPagesWithoutKafka();
 

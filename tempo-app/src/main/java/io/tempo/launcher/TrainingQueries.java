@@ -20,7 +20,7 @@ final class TrainingQueries {
     private static final int ROUNDS = 3;
     private static final int TRACES = 1_500;
 
-    /** One in so many traces is asked for as JSON, the others as protobuf. */
+    /** One in this many traces is fetched as JSON, the others as protobuf. */
     private static final int JSON_EVERY = 10;
 
     private static final Pattern TRACE_ID = Pattern.compile("\"traceID\":\"(\\p{XDigit}+)\"");

@@ -19,10 +19,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What {@code tempo blocks} says of the blocks of a folder. */
+/** The output of {@code tempo blocks} for the blocks of a folder. */
 class BlocksCommandTest {
 
-    /** Ids of the reference's blocks, of vParquet5 and vParquet4. */
+    /** Ids of Tempo's blocks, of vParquet5 and vParquet4. */
     private static final String NEWER = "ca1b6b2a-615d-48c8-a951-f6b51b5d1924";
 
     private static final String OLDER = "487be99b-f632-4f63-a6fd-992af358648d";

@@ -5,7 +5,7 @@ import picocli.CommandLine;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 
-/** What a command line of this process printed, and its exit code. */
+/** The output and exit code of a command that ran in this process. */
 record Outcome(int code, String out, String err) {
 
     static Outcome of(String... arguments) {

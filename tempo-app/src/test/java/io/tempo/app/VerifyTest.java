@@ -25,7 +25,7 @@ import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/** {@code -config.verify} finds what a start would fail on, and says the same. */
+/** {@code -config.verify} finds the errors that would fail a start, with the same messages. */
 @Isolated("takes System.err")
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class VerifyTest {

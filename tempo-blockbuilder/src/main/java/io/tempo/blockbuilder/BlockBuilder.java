@@ -178,7 +178,7 @@ public final class BlockBuilder implements AutoCloseable {
                             + settings.group()
                             + " as "
                             + settings.instanceId()
-                            + ": each needs a block_builder.instance_id of its own";
+                            + ": each needs its own block_builder.instance_id";
             thread.problem(reason);
             failure.complete(reason);
             return false;

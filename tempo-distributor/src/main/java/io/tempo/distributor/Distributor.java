@@ -35,7 +35,7 @@ public final class Distributor {
     private final Duration retryAfter;
     private final DistributorMetrics metrics;
     private final SpanDebugging debugging;
-    private final ServiceCounts services = new ServiceCounts();
+    private final ServiceSpanCounts services = new ServiceSpanCounts();
     private final Warnings warnings = new Warnings(Distributor.class);
     private final Map<TenantId, RateLimiter> limiters = RecentTenants.newMap();
 
@@ -91,7 +91,7 @@ public final class Distributor {
         if (received == 0) {
             return length == 0 ? Receipt.ALL : NO_SPANS;
         }
-        ServiceCounts.Request counts = services.received(tenant, batch);
+        ServiceSpanCounts.Request counts = services.received(tenant, batch);
         try {
             IngestionLimits limit = limits.apply(tenant);
             limitRate(tenant, limit, length, received);
@@ -145,7 +145,7 @@ public final class Distributor {
     }
 
     private Receipt store(
-            TenantId tenant, SpanBatch batch, int maxAttributeBytes, ServiceCounts.Request counts)
+            TenantId tenant, SpanBatch batch, int maxAttributeBytes, ServiceSpanCounts.Request counts)
             throws RequestException {
         debugging.received(tenant, batch);
         List<SpanRejection> rejections = batch.rejections();
@@ -182,7 +182,7 @@ public final class Distributor {
     }
 
     private SpanBatch truncate(
-            TenantId tenant, SpanBatch batch, int maxBytes, ServiceCounts.Request counts) {
+            TenantId tenant, SpanBatch batch, int maxBytes, ServiceSpanCounts.Request counts) {
         return AttributeTruncation.apply(
                 batch,
                 maxBytes,

@@ -39,7 +39,7 @@ final class HttpReceiver implements HttpService {
     private static final Logger log = LoggerFactory.getLogger(HttpReceiver.class);
 
     private final ReceiversConfig.Http config;
-    private final List<Receiver.HttpFormat> formats;
+    private final List<ReceiverSpec.HttpFormat> formats;
 
     /** One for each format. */
     private final List<Inlet> inlets;
@@ -48,7 +48,7 @@ final class HttpReceiver implements HttpService {
     private final Executor workers;
 
     HttpReceiver(
-            Receiver.Http receiver,
+            ReceiverSpec.Http receiver,
             Distributor distributor,
             MemoryBudget budget,
             Executor workers) {
@@ -73,7 +73,7 @@ final class HttpReceiver implements HttpService {
         if (inlet == null) {
             String known =
                     formats.stream()
-                            .map(Receiver.HttpFormat::mediaType)
+                            .map(ReceiverSpec.HttpFormat::mediaType)
                             .collect(Collectors.joining(" or "));
             return refuse(
                     HttpStatus.UNSUPPORTED_MEDIA_TYPE,

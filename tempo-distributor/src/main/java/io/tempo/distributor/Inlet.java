@@ -17,7 +17,7 @@ final class Inlet {
     /**
      * @param transport its label in metrics
      */
-    Inlet(Distributor distributor, Receiver receiver, String transport, WireFormat format) {
+    Inlet(Distributor distributor, ReceiverSpec receiver, String transport, WireFormat format) {
         this.distributor = distributor;
         this.receiver = receiver.name();
         this.transport = distributor.transport(receiver.family(), transport);

@@ -39,7 +39,7 @@ final class ReceiverServers {
     /**
      * @throws IOException naming the key, and the file, of a certificate or key that cannot be used
      */
-    static ListenerTls tls(Receiver receiver, Optional<ReceiversConfig.Tls> tls)
+    static ListenerTls tls(ReceiverSpec receiver, Optional<ReceiversConfig.Tls> tls)
             throws IOException {
         return tls.isEmpty()
                 ? ListenerTls.NONE
@@ -47,7 +47,7 @@ final class ReceiverServers {
     }
 
     /** A server without routes. {@link HttpReceiver} applies {@code read_timeout}. */
-    static ServerBuilder http(Receiver.Http receiver, Gate gate) throws IOException {
+    static ServerBuilder http(ReceiverSpec.Http receiver, Gate gate) throws IOException {
         ReceiversConfig.Http config = receiver.server();
         return builder(config.endpoint(), tls(receiver, config.tls()), gate)
                 .requestTimeout(atMostLongest(config.writeTimeout()))
@@ -56,7 +56,7 @@ final class ReceiverServers {
     }
 
     /** A server without routes. */
-    static ServerBuilder grpc(Receiver.Grpc receiver, Gate gate) throws IOException {
+    static ServerBuilder grpc(ReceiverSpec.Grpc receiver, Gate gate) throws IOException {
         ReceiversConfig.Grpc config = receiver.server();
         ServerBuilder server =
                 builder(config.endpoint(), tls(receiver, config.tls()), gate)

@@ -67,13 +67,13 @@ public final class Receivers implements AutoCloseable {
      * @param problems gets at most one for each receiver; it names the key
      */
     public static void check(ReceiversConfig config, Consumer<String> problems) {
-        for (Receiver receiver : Receiver.all(config)) {
+        for (ReceiverSpec receiver : ReceiverSpec.all(config)) {
             try {
                 switch (receiver) {
-                    case Receiver.Http http -> ReceiverServers.tls(http, http.server().tls());
-                    case Receiver.Grpc grpc -> ReceiverServers.tls(grpc, grpc.server().tls());
-                    case Receiver.Kafka kafka -> KafkaReceiver.settings(kafka.consumer());
-                    case Receiver.Udp _ -> {}
+                    case ReceiverSpec.Http http -> ReceiverServers.tls(http, http.server().tls());
+                    case ReceiverSpec.Grpc grpc -> ReceiverServers.tls(grpc, grpc.server().tls());
+                    case ReceiverSpec.Kafka kafka -> KafkaReceiver.settings(kafka.consumer());
+                    case ReceiverSpec.Udp _ -> {}
                 }
             } catch (IOException | IllegalArgumentException e) {
                 problems.accept(e.getMessage());
@@ -88,17 +88,17 @@ public final class Receivers implements AutoCloseable {
      * @throws IOException naming a port that is taken, or a key whose file cannot be used
      */
     public void start(ReceiversConfig config, boolean multitenancy) throws IOException {
-        for (Receiver receiver : Receiver.all(config)) {
+        for (ReceiverSpec receiver : ReceiverSpec.all(config)) {
             switch (receiver) {
-                case Receiver.Http http -> start(http);
-                case Receiver.Grpc grpc -> start(grpc);
-                case Receiver.Udp udp -> start(udp, multitenancy);
-                case Receiver.Kafka kafka -> start(kafka, multitenancy);
+                case ReceiverSpec.Http http -> start(http);
+                case ReceiverSpec.Grpc grpc -> start(grpc);
+                case ReceiverSpec.Udp udp -> start(udp, multitenancy);
+                case ReceiverSpec.Kafka kafka -> start(kafka, multitenancy);
             }
         }
     }
 
-    private void start(Receiver.Http http) throws IOException {
+    private void start(ReceiverSpec.Http http) throws IOException {
         ServerBuilder builder = ReceiverServers.http(http, gate);
         builder.service(
                 http.route(),
@@ -108,7 +108,7 @@ public final class Receivers implements AutoCloseable {
         listen(http, builder, !http.route().startsWith("prefix:"));
     }
 
-    private void start(Receiver.Grpc grpc) throws IOException {
+    private void start(ReceiverSpec.Grpc grpc) throws IOException {
         ServerBuilder builder = ReceiverServers.grpc(grpc, gate);
         Inlet inlet = new Inlet(distributor, grpc, "grpc", grpc.wire());
         builder.service(
@@ -118,7 +118,7 @@ public final class Receivers implements AutoCloseable {
         listen(grpc, builder, true);
     }
 
-    private void listen(Receiver receiver, ServerBuilder builder, boolean hasOtherPaths)
+    private void listen(ReceiverSpec receiver, ServerBuilder builder, boolean hasOtherPaths)
             throws IOException {
         if (hasOtherPaths) {
             HttpService notFound = (ctx, request) -> notFound(request);
@@ -134,7 +134,7 @@ public final class Receivers implements AutoCloseable {
                 .orElseGet(() -> NotFound.answer(request.headers()).toHttpResponse());
     }
 
-    private void start(Receiver.Udp udp, boolean multitenancy) throws IOException {
+    private void start(ReceiverSpec.Udp udp, boolean multitenancy) throws IOException {
         Optional<TenantId> tenant = tenant(udp, udp.socket().tenant(), multitenancy);
         if (tenant.isPresent()) {
             Inlet inlet = new Inlet(distributor, udp, udp.transport(), udp.wire());
@@ -144,7 +144,7 @@ public final class Receivers implements AutoCloseable {
         }
     }
 
-    private void start(Receiver.Kafka kafka, boolean multitenancy) throws IOException {
+    private void start(ReceiverSpec.Kafka kafka, boolean multitenancy) throws IOException {
         Optional<TenantId> tenant = tenant(kafka, kafka.consumer().tenant(), multitenancy);
         if (tenant.isPresent()) {
             Inlet inlet = new Inlet(distributor, kafka, "kafka", kafka.wire());
@@ -156,7 +156,7 @@ public final class Receivers implements AutoCloseable {
      * The tenant of a receiver whose messages can name none and carry no token. Empty if it needs
      * one and has none: the configuration has warned of that, and the receiver stays off.
      */
-    private Optional<TenantId> tenant(Receiver receiver, String configured, boolean multitenancy) throws IOException {
+    private Optional<TenantId> tenant(ReceiverSpec receiver, String configured, boolean multitenancy) throws IOException {
         if (configured.isEmpty() && gate.requiresTokens()) {
             throw new IOException(
                     receiver.key()

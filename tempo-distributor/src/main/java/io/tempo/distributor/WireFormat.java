@@ -38,7 +38,7 @@ interface WireFormat {
     /**
      * An answer to a client.
      *
-     * @param httpStatus means nothing over gRPC, as does {@code type}
+     * @param httpStatus unused over gRPC, as is {@code type}
      */
     record Answer(int httpStatus, MediaType type, byte[] body) {}
 }

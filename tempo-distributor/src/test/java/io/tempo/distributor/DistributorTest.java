@@ -172,11 +172,11 @@ class DistributorTest {
 
     @Test
     void theNumberOfServicesIsBounded() throws Exception {
-        int services = 2 * ServiceCounts.MAX_SERVICES;
+        int services = 2 * ServiceSpanCounts.MAX_SERVICES;
         for (int i = 0; i < services; i++) {
             ingest(request("service " + i, Requests.span(16, 1)));
         }
-        assertThat(counts()).hasSize(ServiceCounts.MAX_SERVICES);
+        assertThat(counts()).hasSize(ServiceSpanCounts.MAX_SERVICES);
         assertThat(distributor.status().path("receivedSpans").asInt()).isEqualTo(services);
     }
 

@@ -9,13 +9,13 @@ import io.tempo.core.columns.ColumnSizes;
  */
 final class HeadSize {
 
-    /** Size of a block as a part of the size of its requests, until one has been written. */
+    /** The ratio of a block's size to the size of its requests, until one has been written. */
     private static final double FIRST_GUESS = 0.3;
 
-    /** A head is full when its spans use this part of the memory that it may hold. */
+    /** A head is full when its spans use this fraction of the memory that it may hold. */
     private static final double USED_PART = 0.65;
 
-    /** It begins with up to this part: more than it will use, as the mix of spans varies. */
+    /** It begins with up to this fraction: more than it will use, as the mix of spans varies. */
     private static final double ROOM_PART = 0.72;
 
     /** It begins with at most this multiple of the previous head's size. */

@@ -188,7 +188,7 @@ record LogTakeover(
                 elsewhere.add(batch.traceId(s));
             }
         }
-        // It is never queried or appended to, so it needs no log.
+        // The segment is never queried or appended to, so it needs no log.
         Segment segment = new Segment(UUID.randomUUID(), Instant.EPOCH, null);
         for (SealedLog.Place place : index.records.get(id)) {
             LogRecord record = place.read();

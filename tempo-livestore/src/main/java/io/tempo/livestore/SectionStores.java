@@ -144,7 +144,7 @@ public final class SectionStores implements AutoCloseable {
         try {
             sweep();
         } catch (RuntimeException | Error e) {
-            LOG.error("A sweep of the live-store failed", e);
+            LOG.error("A periodic task of the live-store failed", e);
         }
     }
 

@@ -40,7 +40,7 @@ sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog {
          */
         long largeTraceBytes(long mostBytes);
 
-        /** The section that all spans are of now; empty where the span log is not read. */
+        /** The section being read; empty without Kafka. */
         Optional<Section> section();
     }
 
@@ -81,6 +81,6 @@ sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog {
     /** The block in object storage that the spans will be in. */
     UUID storedBlock();
 
-    /** The section that all spans are of; empty where the span log is not read. */
+    /** The section that the spans belong to; empty without Kafka. */
     Optional<Section> section();
 }

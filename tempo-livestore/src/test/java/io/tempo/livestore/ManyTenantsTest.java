@@ -33,7 +33,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** What tenants cost, and how they share the live-store. */
+/** The cost of tenants, and how they share the live-store. */
 final class ManyTenantsTest {
 
     @TempDir Path directory;

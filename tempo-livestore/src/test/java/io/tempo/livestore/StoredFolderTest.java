@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** A folder that an earlier version wrote is opened; {@code README.txt} in it says what it has. */
+/** A folder that an earlier version wrote is opened; {@code README.txt} in it lists its content. */
 class StoredFolderTest {
 
     @TempDir Path directory;

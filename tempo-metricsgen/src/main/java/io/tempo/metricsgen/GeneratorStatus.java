@@ -13,8 +13,8 @@ import io.tempo.metricsgen.processor.UnmatchedService;
 import java.util.List;
 
 /**
- * The content of {@code /status/generator}: for somebody who misses a metric or an edge, and wants
- * to know why.
+ * The content of {@code /status/generator}, which helps to find out why a metric or an edge is
+ * missing.
  */
 final class GeneratorStatus {
 
@@ -41,8 +41,8 @@ final class GeneratorStatus {
         } else if (all.isEmpty()) {
             page.put(
                     "problem",
-                    "there have been no spans of a tenant with processors"
-                            + " (overrides.defaults.metrics_generator.processors)");
+                    "no spans have arrived for a tenant with processors "
+                            + "(overrides.defaults.metrics_generator.processors)");
         }
         GeneratorStatus text = new GeneratorStatus(page);
         all.forEach(text::add);
@@ -76,44 +76,45 @@ final class GeneratorStatus {
                         });
     }
 
-    private void spans(TenantStatus status, TenantSettings settings) {
+    private void spans(TenantStatus status, GeneratorSettings settings) {
         leftOut(
                 status,
                 status.leftOut(),
                 "spans",
-                "there were more than this process had time for: it needs more processors");
+                "the generator could not keep up: it needs more CPU");
         leftOut(
                 status,
                 status.spans().outsideSlack(),
                 "spans",
-                "they ended more than %d s before or after they came (metrics_ingestion_time_range_slack)"
+                "they ended more than %d s before or after they arrived (metrics_ingestion_time_range_slack)"
                         .formatted(settings.slack().toSeconds()));
         leftOut(
                 status,
                 status.spans().filtered(),
                 "spans in span metrics",
-                "a filter policy leaves them out (processor.span_metrics.filter_policies)");
+                "a filter policy excludes them (processor.span_metrics.filter_policies)");
         leftOut(
                 status,
                 status.spans().invalid(),
                 "spans in span metrics",
-                "a label would have text that is not UTF-8");
+                "a label value is not valid UTF-8");
     }
 
-    private void limits(TenantStatus status, TenantSettings settings) {
-        String overflow = "updates of new series, which are in metric_overflow=\"true\" instead";
+    private void limits(TenantStatus status, GeneratorSettings settings) {
+        String overflow =
+                "updates of new series, which are counted in metric_overflow=\"true\" instead";
         leftOut(
                 status,
                 status.series().seriesLimited(),
                 overflow,
-                "there are %,d series already (max_active_series), and about %,d are wanted"
+                "the limit of %,d series is reached (max_active_series); the demand is about %,d"
                         .formatted(
                                 settings.limits().activeSeries(), status.series().seriesWanted()));
         leftOut(
                 status,
                 status.series().entitiesLimited(),
                 overflow,
-                "there are %,d label sets already (max_active_entities), and about %,d are wanted"
+                "the limit of %,d label sets is reached (max_active_entities); the demand is about %,d"
                         .formatted(settings.limits().entities(), status.series().entitiesWanted()));
         leftOut(
                 status,
@@ -128,7 +129,7 @@ final class GeneratorStatus {
                                         status,
                                         counts.limited(),
                                         "values of label " + label,
-                                        "it has %,d already (max_cardinality_per_label), and about %,d are wanted"
+                                        "the limit of %,d values is reached (max_cardinality_per_label); the demand is about %,d"
                                                 .formatted(
                                                         settings.limits().valuesPerLabel(),
                                                         counts.wanted())));
@@ -141,25 +142,25 @@ final class GeneratorStatus {
                 status,
                 edges.filtered(),
                 what,
-                "a filter policy leaves them out (processor.service_graphs.filter_policies)");
+                "a filter policy excludes them (processor.service_graphs.filter_policies)");
         leftOut(
                 status,
                 edges.dropped(),
                 what,
-                "they made room: no more than %,d may wait for their other half (processor.service_graphs.max_items)"
+                "they were evicted: at most %,d may wait for their other half (processor.service_graphs.max_items)"
                         .formatted(edges.mostWaiting()));
         leftOut(status, edges.nameless(), what, "their resource has no service.name");
         leftOut(
                 status,
                 edges.invalid(),
                 "edges of the service graph",
-                "a label would have text that is not UTF-8");
+                "a label value is not valid UTF-8");
         long seconds = config.waitForOtherHalf().toSeconds();
         String client =
-                "no span of a server came within %d s, and the span has none of the peer_attributes %s"
+                "no server span arrived within %d s, and the span has none of the peer_attributes %s"
                         .formatted(seconds, String.join(", ", config.peerAttributes()));
         String server =
-                "the caller's span did not come within %d s: the caller sends none, or later, or samples differently"
+                "the client span did not arrive within %d s: the caller sends no spans, sends them later, or samples differently"
                         .formatted(seconds);
         for (UnmatchedService service : status.unmatched()) {
             unmatched

@@ -35,12 +35,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Makes metrics of the spans of all tenants, as far as the limits of each name processors. Every
- * {@code registry.collection_interval} a tenant's series go to its sink; in between anybody can
- * look at them.
+ * Generates metrics from the spans of all tenants whose limits enable processors. A tenant's series
+ * go to its sink every {@code registry.collection_interval}, and can be scraped at any time.
  *
- * <p>Thread-safe. Spans of one tenant are looked at by one thread at a time: about a million a
- * second.
+ * <p>Thread-safe. One thread at a time processes a tenant's spans, about a million a second.
  */
 public final class MetricsGenerator implements AutoCloseable {
 
@@ -48,10 +46,10 @@ public final class MetricsGenerator implements AutoCloseable {
 
     private static final long TICK_MILLIS = 1_000;
 
-    /** How often the limits of tenants are looked at. */
+    /** How often the limits of tenants are checked for changes. */
     private static final long CONFIGURE_MILLIS = 10_000;
 
-    /** How long a tenant whose series have no sink waits for the next attempt. */
+    /** The delay before a sink that could not be opened is tried again. */
     private static final long RETRY_MILLIS = 60_000;
 
     private static final long WARN_MILLIS = 5 * 60_000;
@@ -60,7 +58,7 @@ public final class MetricsGenerator implements AutoCloseable {
     private final boolean multitenant;
 
     /** By identity of the limits: most tenants have the defaults, and share one object. */
-    private final LoadingCache<Limits, TenantSettings> settings;
+    private final LoadingCache<Limits, GeneratorSettings> settings;
 
     private final Overrides overrides;
     private final Optional<Sinks> sinks;
@@ -83,21 +81,21 @@ public final class MetricsGenerator implements AutoCloseable {
 
     private final CountDownLatch closing = new CountDownLatch(1);
 
-    /** Where series go. */
+    /** Opens the sinks that receive series. */
     public interface Sinks {
 
         /**
-         * Takes the series of a tenant; called again if the tenant returns after an idle time.
+         * Opens a tenant's sink; called again if the tenant returns after an idle time.
          *
-         * @throws IOException saying why nobody takes them now
+         * @throws IOException if the sink cannot be opened now
          */
         SampleSink of(TenantId tenant) throws IOException;
     }
 
     /**
-     * A generator that does nothing by itself before {@link #start}.
+     * Creates a generator that is idle until {@link #start}.
      *
-     * @param sinks empty if series are only looked at
+     * @param sinks empty if series are only scraped
      * @param memoryBytes for all series
      */
     public MetricsGenerator(
@@ -110,7 +108,9 @@ public final class MetricsGenerator implements AutoCloseable {
         this.config = config.metricsGenerator();
         this.multitenant = config.multitenancyEnabled();
         this.settings =
-                Caffeine.newBuilder().weakKeys().build(limits -> TenantSettings.of(config, limits));
+                Caffeine.newBuilder()
+                        .weakKeys()
+                        .build(limits -> GeneratorSettings.of(config, limits));
         this.refusedSpans = meters.counter("tempo_metrics_generator_spans_without_memory_total");
         this.overrides = overrides;
         this.sinks = sinks;
@@ -130,18 +130,18 @@ public final class MetricsGenerator implements AutoCloseable {
     /**
      * Checks the configuration of processors.
      *
-     * @throws IllegalArgumentException naming the key, and what is wrong with it
+     * @throws IllegalArgumentException naming the invalid key
      */
     public static void check(Config config) {
         ProcessorSettings.check(config);
     }
 
-    /** Begins to collect. */
+    /** Starts the periodic collection. */
     public void start() {
         ticker.start();
     }
 
-    /** Whether metrics are made of the spans of a tenant. */
+    /** Whether any processor is enabled for a tenant. */
     public boolean isOn(TenantId tenant) {
         return !overrides.forTenant(tenant).metricsGenerator().processors().isEmpty();
     }
@@ -151,11 +151,11 @@ public final class MetricsGenerator implements AutoCloseable {
         return multitenant;
     }
 
-    private TenantSettings settings(TenantId tenant) {
+    private GeneratorSettings settings(TenantId tenant) {
         return settings.get(overrides.forTenant(tenant));
     }
 
-    /** Spans of no tenant that ended longer ago are in metrics. */
+    /** The largest ingestion slack of any tenant: older spans are never counted. */
     public Duration longestSlack() {
         Duration longest = slack(overrides.defaults());
         for (String tenant : overrides.tenantsWithLimits()) {
@@ -170,7 +170,7 @@ public final class MetricsGenerator implements AutoCloseable {
         return settings.get(of).slack();
     }
 
-    /** Takes the spans of a request, which is not referred to afterwards. */
+    /** Processes the spans of a request, and keeps no reference to it. */
     public void add(TenantId tenant, SpanBatch batch) {
         Optional<TenantGenerator> generator = generator(tenant, batch.spanCount());
         while (generator.isPresent() && !generator.get().add(batch, clock.millis())) {
@@ -180,7 +180,7 @@ public final class MetricsGenerator implements AutoCloseable {
         }
     }
 
-    /** Counts spans that nobody had the time to look at. Does not wait. */
+    /** Counts spans that were skipped because the queue was full. Does not block. */
     void leaveOut(TenantId tenant, int spans) {
         TenantGenerator generator = tenants.get(tenant);
         if (generator != null) {
@@ -203,7 +203,7 @@ public final class MetricsGenerator implements AutoCloseable {
                 : Optional.ofNullable(tenants.computeIfAbsent(tenant, id -> begin(id, now)));
     }
 
-    /** Null if nobody takes the tenant's series now. */
+    /** Null if the tenant's sink cannot be opened now. */
     private TenantGenerator begin(TenantId tenant, long now) {
         Optional<SampleSink> sink = Optional.empty();
         if (sinks.isPresent()) {
@@ -257,7 +257,7 @@ public final class MetricsGenerator implements AutoCloseable {
         }
     }
 
-    /** Does what has become due. */
+    /** Runs the periodic work that is due. */
     void tick() {
         long now = clock.millis();
         boolean configure = now - configuredMillis >= CONFIGURE_MILLIS;
@@ -313,13 +313,13 @@ public final class MetricsGenerator implements AutoCloseable {
         }
     }
 
-    // ---- what is known ----
+    // ---- status ----
 
     /**
-     * Hands over the series of a tenant as they are now; nothing if it has none.
+     * Writes a tenant's current series, if it has any.
      *
-     * @param fromZero whether new counters are zero for a while, so that rates are right which are
-     *     computed of what is seen again and again
+     * @param fromZero whether new counters report zero at first, so that a scraper computes correct
+     *     rates
      */
     public void show(TenantId tenant, SampleSink to, boolean fromZero) {
         TenantGenerator generator = tenants.get(tenant);
@@ -331,7 +331,7 @@ public final class MetricsGenerator implements AutoCloseable {
         }
     }
 
-    /** {@code /status/generator}: what is made of the spans of each tenant, and what is not. */
+    /** {@code /status/generator}: the generated metrics and the skipped spans of each tenant. */
     public StatusPage page() {
         return new StatusPage(
                 "/status/generator",
@@ -344,7 +344,7 @@ public final class MetricsGenerator implements AutoCloseable {
                 });
     }
 
-    /** Hands over the last values, and ends all series. */
+    /** Sends the final values and marks all series stale. */
     @Override
     public void close() {
         closing.countDown();

@@ -22,14 +22,14 @@ import java.util.concurrent.atomic.AtomicLong;
  * Senders never wait for the generator: spans that do not fit into the queue are left out and
  * counted.
  *
- * <p>Spans that a limit keeps out of a request that is stored are in the metrics all the same.
+ * <p>Spans that a limit removes from an accepted request are still counted in the metrics.
  * Thread-safe.
  */
 public final class SpanTap implements SpanSink, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(SpanTap.class);
 
-    /** What a {@link SpanBatch} takes for a span besides the request. */
+    /** Heap bytes of a {@link SpanBatch} per span, excluding the request. */
     private static final int BYTES_PER_SPAN = 32;
 
     private static final long WARN_NANOS = Duration.ofMinutes(1).toNanos();
@@ -51,7 +51,7 @@ public final class SpanTap implements SpanSink, AutoCloseable {
     private record Stored(TenantId tenant, SpanBatch batch, long bytes) {}
 
     /**
-     * Starts to look at what is stored.
+     * Starts processing stored spans.
      *
      * @param maxBytes size of the queue, of which one of several tenants gets at most half. An
      *     empty queue takes a request of any size
@@ -116,7 +116,7 @@ public final class SpanTap implements SpanSink, AutoCloseable {
         }
     }
 
-    /** Waits for what is to be looked at next; null at the end. */
+    /** Waits for the next request in the queue; null after close. */
     private Stored next() {
         synchronized (queue) {
             while (queue.isEmpty() && !closed) {
@@ -130,7 +130,7 @@ public final class SpanTap implements SpanSink, AutoCloseable {
         }
     }
 
-    /** Returns when all that was stored has been looked at. */
+    /** Returns when all queued spans have been processed. */
     @Override
     public void close() {
         synchronized (queue) {

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The processors and the series of one tenant. Thread-safe: one call at a time gets in. */
+/** The processors and the series of one tenant. Thread-safe: calls are serialized. */
 final class TenantGenerator {
 
     private static final Logger log = LoggerFactory.getLogger(TenantGenerator.class);
@@ -28,12 +28,12 @@ final class TenantGenerator {
     private final TenantMetrics metrics;
 
     /** Null before the first {@link #configure}. */
-    private TenantSettings settings;
+    private GeneratorSettings settings;
 
-    /** Null if none is on. */
+    /** Null if no processor is enabled. */
     private Processors processors;
 
-    /** What of the settings cannot be used; "" if nothing. */
+    /** Why the settings are invalid; "" if they are valid. */
     private String problem = "";
 
     private final LongAdder leftOut = new LongAdder();
@@ -42,7 +42,7 @@ final class TenantGenerator {
     private boolean closed;
 
     /**
-     * @param sink takes the series, if anybody does
+     * @param sink receives the series; empty if they are only scraped
      */
     TenantGenerator(
             TenantId tenant,
@@ -59,8 +59,8 @@ final class TenantGenerator {
         receivedMillis = nowMillis;
     }
 
-    /** Applies settings. Series go on as far as they are made as before. */
-    synchronized void configure(TenantSettings now) {
+    /** Applies settings. Series continue if their processor's settings are unchanged. */
+    synchronized void configure(GeneratorSettings now) {
         if (now.equals(settings)) {
             return;
         }
@@ -72,7 +72,10 @@ final class TenantGenerator {
                     problem = e.getMessage();
                     metrics.updateFailed();
                     log.error(
-                            "metrics of tenant {} are made as before: {}", tenant, e.getMessage());
+                            "Invalid metrics-generator settings of tenant {}, keeping the previous"
+                                    + " ones: {}",
+                            tenant,
+                            e.getMessage());
                 }
                 return;
             }
@@ -82,7 +85,7 @@ final class TenantGenerator {
         settings = now;
     }
 
-    private void replaceProcessors(TenantSettings now) {
+    private void replaceProcessors(GeneratorSettings now) {
         if (processors != null) {
             metrics.spans(processors.counts());
             metrics.beginAnew();
@@ -91,13 +94,13 @@ final class TenantGenerator {
         processors = now.processors().isEmpty() ? null : new Processors(registry, now.processors());
         metrics.active(now.processors().active());
         Set<String> unknown = now.processors().unknown();
-        problem = unknown.isEmpty() ? "" : "there are no processors " + String.join(", ", unknown);
+        problem = unknown.isEmpty() ? "" : "unknown processors: " + String.join(", ", unknown);
         if (!unknown.isEmpty()) {
-            log.warn("metrics of tenant {}: {}", tenant, problem);
+            log.warn("Metrics-generator settings of tenant {}: {}", tenant, problem);
         }
     }
 
-    /** Takes the spans of a request; false if this generator has been closed. */
+    /** Processes the spans of a request; false if this generator has been closed. */
     synchronized boolean add(SpanBatch batch, long nowMillis) {
         receivedMillis = nowMillis;
         if (processors != null) {
@@ -107,13 +110,13 @@ final class TenantGenerator {
         return !closed;
     }
 
-    /** Spans were not taken, since there were too many to look at. Does not wait. */
+    /** Counts spans that were skipped because the queue was full. Does not block. */
     void leaveOut(int spans) {
         leftOut.add(spans);
         metrics.leftOut(spans);
     }
 
-    /** Does what has become due; to be called every second or so. */
+    /** Runs the periodic work that is due. Call it about once a second. */
     synchronized void tick(long nowMillis) {
         registry.now(nowMillis);
         if (processors != null) {
@@ -138,8 +141,8 @@ final class TenantGenerator {
     }
 
     /**
-     * Hands over the current series; see {@link Registry#scan}. The lock is not held while the sink
-     * is flushed, so a slow reader does not delay new spans.
+     * Writes the current series; see {@link Registry#scan}. The lock is not held while the sink is
+     * flushed, so a slow reader does not delay new spans.
      */
     void show(SampleSink to, boolean fromZero, long nowMillis) {
         Registry.Scan scan;
@@ -189,7 +192,7 @@ final class TenantGenerator {
                 processors == null ? List.of() : processors.unmatched());
     }
 
-    /** Hands over the last values, and that the series have ended. */
+    /** Sends the final values and marks the series stale. */
     synchronized void close(long nowMillis) {
         registry.now(nowMillis);
         if (settings != null) {

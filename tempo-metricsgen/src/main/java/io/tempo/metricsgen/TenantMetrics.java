@@ -22,8 +22,8 @@ import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 
 /**
- * What a metrics-generator tells of itself about a tenant, under the names that Tempo's dashboards
- * use. For one thread at a time.
+ * The metrics-generator's own metrics about a tenant, under the names that Tempo's dashboards use.
+ * Not thread-safe.
  */
 final class TenantMetrics {
 
@@ -50,7 +50,7 @@ final class TenantMetrics {
     private volatile Map<String, Registry.LabelCounts> labels = Map.of();
     private volatile Set<String> active = Set.of();
 
-    /** A counter that follows a number which may begin anew. */
+    /** A counter that follows a total which may be reset. */
     private static final class Rising<T> {
         private final Counter counter;
         private final ToLongFunction<T> value;
@@ -125,7 +125,7 @@ final class TenantMetrics {
         gauge(REGISTRY + "active_series_demand_estimate", m -> m.series.seriesWanted());
         gauge(REGISTRY + "post_sanitization_demand_estimate", m -> m.series.seriesWouldBe());
         gauge(REGISTRY + "entity_demand_estimate", m -> m.series.entitiesWanted());
-        // A counter whose name does not end as those of counters do.
+        // A counter whose name lacks the {@code _total} suffix.
         gauge(GRAPHS + "dropped_spans", m -> m.droppedBefore + m.spans.edges().dropped());
         for (String name : ProcessorSettings.NAMES) {
             gauge(
@@ -177,7 +177,7 @@ final class TenantMetrics {
         ofSpans.forEach(rising -> rising.follow(now));
     }
 
-    /** The next {@link #spans} are of other processors, which have counted from zero on. */
+    /** The processors were replaced: the totals given to {@link #spans} start again at zero. */
     void beginAnew() {
         droppedBefore += spans.edges().dropped();
         spans = SpanCounts.NONE;
@@ -201,7 +201,7 @@ final class TenantMetrics {
         return rising(REGISTRY + "label_values_limited_total", tags, Registry.LabelCounts::limited);
     }
 
-    /** Which processors are on. */
+    /** Reports the enabled processors. */
     void active(Set<String> names) {
         active = names;
     }

@@ -11,16 +11,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What is made of the spans of a tenant, and what is not.
+ * A tenant's generated metrics and skipped spans.
  *
- * @param settings those in use; empty if they could never be used
- * @param problem what of the settings cannot be used; "" if nothing
- * @param leftOut spans that were not looked at, since there were too many
- * @param seriesByMetric how many there are
+ * @param settings the settings in use; empty if none were ever valid
+ * @param problem why the configured settings are invalid; "" if they are valid
+ * @param leftOut spans skipped because the queue was full
+ * @param seriesByMetric the number of series of each metric
  */
 record TenantStatus(
         TenantId tenant,
-        Optional<TenantSettings> settings,
+        Optional<GeneratorSettings> settings,
         String problem,
         SpanCounts spans,
         long leftOut,

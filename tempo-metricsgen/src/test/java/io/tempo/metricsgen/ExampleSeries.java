@@ -1,20 +1,20 @@
 package io.tempo.metricsgen;
 
 import io.tempo.core.model.TraceId;
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.LabelMaker;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.NativeHistogram;
 import io.tempo.metricsgen.series.SampleSink;
+import io.tempo.metricsgen.series.SeriesExemplar;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A counter, a gauge, a histogram with classic and one with native buckets, as a registry hands
- * them over. Histograms have observed 1 (half of the times) and 3.
+ * A counter, a gauge, a histogram with classic and one with native buckets, as a registry writes
+ * them. Histograms have observed 1 (half of the times) and 3.
  */
 final class ExampleSeries {
 
@@ -45,7 +45,7 @@ final class ExampleSeries {
     /** Hands over a moment at which everything has happened so many times; an even number. */
     void write(SampleSink sink, long timeMillis, int times) {
         all.clear();
-        Exemplar exemplar = times == 0 ? null : new Exemplar(TRACE, 2.5, timeMillis);
+        SeriesExemplar exemplar = times == 0 ? null : new SeriesExemplar(TRACE, 2.5, timeMillis);
         sink.begin(timeMillis);
         sink.family("calls_total", MetricType.COUNTER, "Calls so far.");
         sink.sample(series("calls_total"), times, null);

@@ -15,10 +15,10 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.metricsgen.processor.SentSpans;
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.KeptSeries;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.SampleSink;
+import io.tempo.metricsgen.series.SeriesExemplar;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -157,7 +157,7 @@ class MetricsGeneratorTest {
         assertThat(series.last().values()).hasSize(1);
         assertThat(series.values("traces_service_graph_request_total")).hasSize(1);
         assertThat(page().at("/tenants/0/problem").asText())
-                .isEqualTo("there are no processors span-metrix");
+                .isEqualTo("unknown processors: span-metrix");
         assertThat(meters.get("tempo_metrics_generator_spans_received_total").counter().count())
                 .isEqualTo(2);
     }
@@ -273,7 +273,7 @@ class MetricsGeneratorTest {
                     private boolean waited;
 
                     @Override
-                    public void sample(Labels labels, double value, Exemplar exemplar) {
+                    public void sample(Labels labels, double value, SeriesExemplar exemplar) {
                         shown.add(labels.toString());
                     }
 
@@ -410,18 +410,19 @@ class MetricsGeneratorTest {
         assertThat(page.at("/series/0/metric").asText()).startsWith("traces_");
         assertThat(page.at("/left_out").findValuesAsText("why"))
                 .contains(
-                        "they ended more than 20 s before or after they came"
+                        "they ended more than 20 s before or after they arrived"
                                 + " (metrics_ingestion_time_range_slack)",
-                        "it has 1 already (max_cardinality_per_label), and about 2 are wanted");
+                        "the limit of 1 values is reached (max_cardinality_per_label); the demand"
+                                + " is about 2");
         assertThat(page.at("/spans_without_other_half/0/service").asText()).isEqualTo("web");
         assertThat(page.at("/spans_without_other_half/0/spans").asInt()).isEqualTo(2);
         assertThat(page.at("/spans_without_other_half/0/why").asText())
                 .isEqualTo(
-                        "no span of a server came within 5 s, and the span has none of the"
+                        "no server span arrived within 5 s, and the span has none of the"
                                 + " peer_attributes peer.service");
     }
 
-    /** Whoever sends spans gets an answer, though nobody can look at the spans. */
+    /** Senders get a response even while the generator is blocked. */
     @Test
     void storedSpansDoNotWaitToBeLookedAt() throws Exception {
         start("", "overrides: {shop: {metrics_generator: {processors: [span-metrics-count]}}}");

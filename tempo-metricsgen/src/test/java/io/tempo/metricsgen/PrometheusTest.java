@@ -28,7 +28,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What a real Prometheus knows of the series that it is sent, or asks for. */
+/** A real Prometheus receives the series correctly, by remote write and by scraping. */
 class PrometheusTest {
 
     private static Server pages;

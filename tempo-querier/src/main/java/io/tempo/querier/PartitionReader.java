@@ -80,7 +80,7 @@ public final class PartitionReader {
      */
     public Outcome run(Job job, JobControl control) throws NotOwnedException {
         if (!(job.scope() instanceof Scope.Partitions scope)) {
-            throw new IllegalArgumentException("a live-store is asked for partitions only");
+            throw new IllegalArgumentException("a live-store job must name partitions");
         }
         try (PartitionViews views = PartitionViews.open(recent, job.tenant(), scope)) {
             JobResult result = run(job, views, control);

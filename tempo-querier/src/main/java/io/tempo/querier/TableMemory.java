@@ -7,16 +7,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * The heap that tables may take while queries look at them. A stored row group of half a million
- * spans takes 50 MB, with all its attributes 140 MB, so that not every thread of a large machine
- * can look at one at a time. Requests are served in order of arrival. Thread-safe.
+ * The heap that tables may take while queries scan them. A stored row group of half a million spans
+ * takes 50 MB, with all its attributes 140 MB, so that not every thread of a large machine can scan
+ * one at once. Requests are served in order of arrival. Thread-safe.
  */
 public final class TableMemory {
 
     /** Poll interval for cancellation and for memory that other users released. */
     private static final long LOOK_MILLIS = 100;
 
-    /** More than there is, and little enough to add to. */
+    /** Larger than any heap, and small enough not to overflow in sums. */
     private static final long ALL = Long.MAX_VALUE / 4;
 
     private final long most;
@@ -25,13 +25,13 @@ public final class TableMemory {
     /** Held by the request at the head of the queue. */
     private final Semaphore next = new Semaphore(1, true);
 
-    private long taken; // by this
+    private long taken; // guarded by this
 
     /**
      * Memory for the tables of all queries of a process.
      *
-     * @param bytes how much there is
-     * @param others how much of it is taken by something else, at the moment
+     * @param bytes the capacity
+     * @param others the part that other users currently hold
      */
     public TableMemory(long bytes, LongSupplier others) {
         this.most = bytes;
@@ -56,8 +56,8 @@ public final class TableMemory {
     }
 
     /**
-     * Waits until so much is free, or no other table has any: a table that needs more than there is
-     * must be tried alone. One that needs nothing, as it is in memory already, never waits.
+     * Waits until this much is free, or no other table holds memory: a table larger than the
+     * capacity runs alone. A table that is already in memory needs nothing and never waits.
      *
      * @throws CancellationException if the query was cancelled meanwhile
      */
@@ -81,7 +81,7 @@ public final class TableMemory {
         return () -> give(bytes);
     }
 
-    /** Waits until no table has any, and leaves nothing for others. */
+    /** Waits until no table holds memory, and reserves all of it. */
     Claim takeAll(BooleanSupplier cancelled) {
         return take(ALL, cancelled);
     }

@@ -81,14 +81,13 @@ final class ConvertCommand extends StorageCommand {
                 names = "--to",
                 required = true,
                 paramLabel = "FOLDER",
-                description = "write them to a folder, as a local storage has them")
+                description = "write them to a folder, in the layout of local storage")
         private Path folder;
 
         @Option(
                 names = "--replace",
                 required = true,
-                description =
-                        "write them to the same storage, where they take the place of the old ones")
+                description = "write them to the same storage, replacing the originals")
         private boolean replace;
     }
 

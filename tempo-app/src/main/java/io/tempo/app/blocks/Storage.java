@@ -30,7 +30,7 @@ public record Storage(BlockStore blocks, StorageConfig.Trace config) implements 
      * The metas of a tenant's live blocks. Replaced blocks are excluded, marked or not, because
      * they may still contain redacted traces.
      *
-     * @param unreadable is told, by any thread, of each block that is left out because its meta
+     * @param unreadable is called, from any thread, for each block that is skipped because its meta
      *     cannot be read
      */
     public List<BlockMeta> live(TenantId tenant, BiConsumer<UUID, IOException> unreadable)
@@ -62,7 +62,7 @@ public record Storage(BlockStore blocks, StorageConfig.Trace config) implements 
     /** The message for a store without blocks, with a hint if the wrong folder was named. */
     public String empty() {
         String none = "no blocks in " + place();
-        // The start of a server names the folder above.
+        // At its start a server prints the parent of the blocks' folder.
         return config.backend() == StorageBackend.LOCAL
                         && Files.isDirectory(folder().resolve("blocks"))
                 ? none + ": they may be in " + Cells.clean(folder().resolve("blocks").toString())

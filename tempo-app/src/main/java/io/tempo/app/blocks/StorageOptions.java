@@ -58,7 +58,7 @@ public final class StorageOptions {
     @Option(
             names = {"-" + BACKEND, "--" + BACKEND},
             paramLabel = "local|s3|gcs|azure",
-            description = "where blocks are kept (default: as configured, or local)")
+            description = "the storage backend (default: as configured, or local)")
     private String backend;
 
     @Option(

@@ -43,7 +43,7 @@ final class VerifyCommand extends StorageCommand {
 
     @Mixin private BlockChoice choice;
 
-    @Option(names = "--json", description = "print the result as JSON when all is read")
+    @Option(names = "--json", description = "print the result as JSON at the end")
     private boolean json;
 
     private record Verified(StoredBlock block, List<String> damage) {}

@@ -60,7 +60,7 @@ public final class ExportCommand implements Callable<Integer> {
             defaultValue = "otlp-json",
             paramLabel = "FORMAT",
             description = {
-                "otlp-json: a request in each line, for collectors and OTLP receivers",
+                "otlp-json: one request per line, for collectors and OTLP receivers",
                 "parquet: a table with a row for each span, for DuckDB and others (default:"
                         + " ${DEFAULT-VALUE})"
             })

@@ -7,7 +7,7 @@ import io.tempo.core.parquet.schema.PhysicalType;
 
 import java.util.Arrays;
 
-/** Collects the entries of a leaf, one after the other. Not thread-safe. */
+/** Collects the entries of a leaf column. Not thread-safe. */
 final class LeafBuilder {
 
     private final Leaf leaf;
@@ -37,7 +37,7 @@ final class LeafBuilder {
     /**
      * Adds an entry without a value.
      *
-     * @param definitionLevel how many of the optional and repeated nodes above are there
+     * @param definitionLevel how many of the optional and repeated nodes above are defined
      */
     void addNone(int repetitionLevel, int definitionLevel) {
         entry(repetitionLevel, definitionLevel);

@@ -122,7 +122,7 @@ final class ServerTraces implements TraceSource {
             if (!traces.isEmpty() && found.startNanos > traces.getLast().startNanos) {
                 throw new CommandFailedException(
                         "the results of this query are not ordered by time: remove its hint"
-                            + " \"order\"");
+                                + " \"order\"");
             }
             traces.add(found);
         }
@@ -177,7 +177,7 @@ final class ServerTraces implements TraceSource {
             throw new InterruptedIOException("interrupted");
         }
         if (answer.trace.getStatus() == PartialStatus.PARTIAL) {
-            warnings.accept("trace " + answer.id + " is not whole: " + answer.trace.getMessage());
+            warnings.accept("trace " + answer.id + " is incomplete: " + answer.trace.getMessage());
         }
         SpanColumns columns = columns(answer.trace.getTrace().toByteArray());
         output.write(columns, TraceLayout.of(columns));

@@ -16,7 +16,7 @@ final class SpanUpload implements TraceFile.Output {
 
     private static final int REQUEST_BYTES = 1 << 20;
 
-    /** The server did not take a request. */
+    /** The server refused a request. */
     static final class ServerFailure extends IOException {
 
         private static final long serialVersionUID = 1L;
@@ -28,7 +28,7 @@ final class SpanUpload implements TraceFile.Output {
 
     private final TempoApi receiver;
 
-    /** Encoded requests one after the other are one request. */
+    /** Concatenated protobuf requests form one request. */
     private final ByteArrayOutputStream request = new ByteArrayOutputStream();
 
     private int pending;
@@ -58,7 +58,7 @@ final class SpanUpload implements TraceFile.Output {
         }
     }
 
-    /** Sends the spans that wait. */
+    /** Sends the buffered spans. */
     void flush() throws ServerFailure {
         if (pending == 0) {
             return;

@@ -34,8 +34,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Traces of object storage. The blocks of the time range are merged into a temporary one that has
- * the matching traces, whole, and is read from its beginning to its end.
+ * Reads traces from object storage. The blocks of the time range are merged into a temporary one
+ * that has the matching traces, whole, and is read from its beginning to its end.
  */
 final class StoredTraces implements TraceSource {
 
@@ -73,7 +73,7 @@ final class StoredTraces implements TraceSource {
                     MatchingTraces.of(TraceQl.parseAndValidate(query))
                             .between(startNanos, endNanos);
         } catch (TraceQlException e) {
-            throw new CommandFailedException("the query is wrong: " + e.getMessage(), e);
+            throw new CommandFailedException("invalid query: " + e.getMessage(), e);
         }
     }
 
@@ -128,7 +128,7 @@ final class StoredTraces implements TraceSource {
                     .merge(readers)
                     .meta();
         } catch (TraceQlEvaluationException e) {
-            throw new CommandFailedException("the query is wrong: " + e.getMessage(), e);
+            throw new CommandFailedException("invalid query: " + e.getMessage(), e);
         }
     }
 
@@ -136,7 +136,7 @@ final class StoredTraces implements TraceSource {
         skipped.accept(
                 "block "
                         + block
-                        + " is left out, it cannot be read: "
+                        + " is skipped because it cannot be read: "
                         + FileFailure.describe(failure));
     }
 

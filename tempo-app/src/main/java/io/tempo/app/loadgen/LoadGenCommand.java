@@ -22,8 +22,8 @@ import java.util.concurrent.Callable;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Sends OTLP spans over some connections, each with one request under way, and prints"
-                    + " how many were taken how fast.",
+            "Sends OTLP spans over several connections, one request at a time on each, and prints the throughput "
+                    + "and latency.",
             "The same seed sends the same spans, apart from their time."
         })
 public final class LoadGenCommand implements Callable<Integer> {
@@ -64,14 +64,14 @@ public final class LoadGenCommand implements Callable<Integer> {
 
     @Option(
             names = "--spans",
-            description = "how many spans to send, about (default: by shape; bulk: 1000000)")
+            description = "the approximate number of spans (default: by shape; bulk: 1000000)")
     private Long spans;
 
     @Option(
             names = "--rate",
             defaultValue = "0",
             description =
-                    "spans a second; 0 is as fast as they are taken (default: ${DEFAULT-VALUE})")
+                    "spans per second; 0 is as fast as the server accepts them (default: ${DEFAULT-VALUE})")
     private double rate;
 
     @Option(names = "--connections", description = "connections (default: by shape; bulk: 4)")
@@ -89,13 +89,13 @@ public final class LoadGenCommand implements Callable<Integer> {
     @Option(
             names = "--spans-per-trace",
             defaultValue = "20",
-            description = "spans of a trace, about (default: ${DEFAULT-VALUE})")
+            description = "the approximate number of spans per trace (default: ${DEFAULT-VALUE})")
     private int spansPerTrace;
 
     @Option(
             names = "--seed",
             defaultValue = "1",
-            description = "which spans (default: ${DEFAULT-VALUE})")
+            description = "the seed of the generated spans (default: ${DEFAULT-VALUE})")
     private long seed;
 
     @Option(names = "--tenant", description = "value of X-Scope-OrgID (default: none)")

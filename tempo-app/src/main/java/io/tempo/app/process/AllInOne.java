@@ -93,7 +93,7 @@ final class AllInOne implements Composition {
                                 ? "for " + kept.toDays() + " days"
                                 : "for " + GoDuration.format(kept);
         return policy.yieldsToFullDisk()
-                ? time + ", or until the disk is nearly full: then the oldest data goes"
+                ? time + ", or until the disk is nearly full: then the oldest data is deleted"
                 : time;
     }
 

@@ -186,11 +186,11 @@ final class ConfigurationCheck {
     }
 
     private void client(String key, GrpcClientConfig client) {
-        if (client.tlsEnabled()) { // nothing else can be wrong
+        if (client.tlsEnabled()) { // other checks do not apply
             attempt(
                     () -> {
                         GrpcChannels channels = GrpcChannels.of(key, client);
-                        Thread.startVirtualThread(channels::close); // which takes seconds
+                        Thread.startVirtualThread(channels::close); // loading it takes seconds
                     });
         }
     }

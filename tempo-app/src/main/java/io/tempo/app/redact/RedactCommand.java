@@ -37,7 +37,7 @@ import java.util.concurrent.TimeUnit;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Removes traces for good: from all blocks, and from spans that are not in one yet.",
+            "Removes traces permanently, from all blocks and from recent data.",
             "Without arguments it lists the redactions and their progress."
         })
 public final class RedactCommand implements Callable<Integer> {
@@ -70,7 +70,7 @@ public final class RedactCommand implements Callable<Integer> {
     @Option(names = "--dry-run", description = "only count the traces; waits for the count")
     private boolean dryRun;
 
-    @Option(names = "--yes", description = "do not ask")
+    @Option(names = "--yes", description = "do not ask for confirmation")
     private boolean yes;
 
     @Option(names = "--wait", description = "wait until no query finds the traces any more")
@@ -130,9 +130,9 @@ public final class RedactCommand implements Callable<Integer> {
                                 () ->
                                         new ParameterException(
                                                 spec.commandLine(),
-                                                "the traces cannot be brought back: add --yes, or"
+                                                "redacted traces cannot be restored: add --yes, or"
                                                         + " count them with --dry-run"));
-        String answer = console.readLine("The traces cannot be brought back. Remove them? [y/N] ");
+        String answer = console.readLine("Redacted traces cannot be restored. Remove them? [y/N] ");
         return answer != null && answer.strip().toLowerCase(Locale.ROOT).startsWith("y");
     }
 

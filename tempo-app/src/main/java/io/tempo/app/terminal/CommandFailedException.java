@@ -1,6 +1,6 @@
 package io.tempo.app.terminal;
 
-/** A command cannot do what it was asked to do; the message is one line for the user. */
+/** A command has failed; the message is one line for the user. */
 public final class CommandFailedException extends Exception {
 
     private static final long serialVersionUID = 1;

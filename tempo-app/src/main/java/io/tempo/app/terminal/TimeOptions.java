@@ -19,7 +19,7 @@ public final class TimeOptions {
             paramLabel = "TIME",
             converter = TimeExpression.Converter.class,
             description = {
-                "from when (default: ${DEFAULT-VALUE})",
+                "the start of the time range (default: ${DEFAULT-VALUE})",
                 "TIME: now-1h, 1h or '1h ago' (units y w d h m s ms), RFC 3339, a local date and"
                         + " time, or unix seconds"
             })
@@ -30,7 +30,7 @@ public final class TimeOptions {
             defaultValue = "now",
             paramLabel = "TIME",
             converter = TimeExpression.Converter.class,
-            description = "until when (default: ${DEFAULT-VALUE})")
+            description = "the end of the time range (default: ${DEFAULT-VALUE})")
     private TimeExpression end;
 
     /** The seconds that hold the range. */

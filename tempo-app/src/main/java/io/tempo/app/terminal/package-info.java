@@ -1,5 +1,5 @@
 /**
- * What commands share at a terminal: options that mean the same everywhere, and text that fits its
- * width. Knows nothing of servers and blocks.
+ * Terminal support that commands share: common options, and text layout. Independent of servers and
+ * blocks.
  */
 package io.tempo.app.terminal;

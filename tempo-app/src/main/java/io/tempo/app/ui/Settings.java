@@ -13,8 +13,8 @@ import java.time.Duration;
 import java.util.function.Function;
 
 /**
- * What the page has to know of the server, as JSON: links to other tools, and how long a time
- * queries may cover.
+ * The server settings that the web UI needs, as JSON: links to other tools, and the longest time
+ * ranges of queries.
  */
 public final class Settings {
 
@@ -24,7 +24,7 @@ public final class Settings {
     /**
      * Settings of a server.
      *
-     * @param limits what a tenant's queries may do now
+     * @param limits a tenant's current query limits
      */
     public Settings(Config config, Function<TenantId, QueryLimits> limits) {
         this.config = config;

@@ -31,7 +31,7 @@ import java.util.zip.GZIPInputStream;
 
 /**
  * The routes of the web UI: a page, and its files, whose names change with their content and which
- * browsers therefore keep for ever. All addresses are relative, so that it works below any prefix
+ * browsers therefore cache forever. All addresses are relative, so that it works below any prefix
  * that a proxy puts before them.
  */
 public final class WebUi {
@@ -44,7 +44,10 @@ public final class WebUi {
                     "css", MediaType.CSS_UTF_8,
                     "svg", MediaType.SVG_UTF_8);
 
-    /** Nothing from elsewhere, and no markup that is made of text, which may come from a span. */
+    /**
+     * No resources from other origins, and no markup built from strings, which may come from a
+     * span.
+     */
     private static final String POLICY =
             String.join(
                     "; ",
@@ -70,9 +73,9 @@ public final class WebUi {
     }
 
     /**
-     * Adds the UI to a server, and a way to it from the root.
+     * Adds the UI to a server, and a redirect to it from the root.
      *
-     * @param apiPrefix what the paths of the query API begin with; may be ""
+     * @param apiPrefix the path prefix of the query API; may be ""
      */
     public static void register(ServerBuilder server, String apiPrefix, Settings settings) {
         if (settings.ui().enabled()) {
@@ -82,7 +85,7 @@ public final class WebUi {
 
     private void register(ServerBuilder server, String apiPrefix) {
         String home = apiPrefix + "/ui/";
-        // From the page to the pages for operators, which have no prefix.
+        // The relative path from the UI to the status pages, which have no prefix.
         String root = "../".repeat((int) home.chars().filter(c -> c == '/').count() - 1);
         route(server, home, (ctx, req) -> page(root));
         server.route()

@@ -38,7 +38,7 @@ import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Traces come whole and once, however few of them a search may give. */
+/** Each trace is exported whole and once, however low the search limit. */
 class ServerTracesTest {
 
     private static final long SECOND = 1_000_000_000;
@@ -169,7 +169,7 @@ class ServerTracesTest {
         stored.add(new Stored(new TraceId(0, 1), 120 * SECOND, 5));
         status = PartialStatus.PARTIAL;
         assertThat(export(10)).hasSize(1);
-        assertThat(warnings).containsExactly("trace 1 is not whole: too large");
+        assertThat(warnings).containsExactly("trace 1 is incomplete: too large");
     }
 
     @Test

@@ -17,7 +17,7 @@ import picocli.CommandLine;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 
-/** Options at their ends. */
+/** Boundary values of options. */
 final class LoadGenCommandTest {
 
     private final StringWriter out = new StringWriter();

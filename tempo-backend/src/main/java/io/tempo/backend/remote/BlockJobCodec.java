@@ -168,7 +168,8 @@ final class BlockJobCodec {
      */
     static BlockJob decode(NextJobResponse job) throws IOException {
         if (!job.hasRewrite()) {
-            throw new IOException("expected the blocks of a job, found none: is it Tempo's own?");
+            throw new IOException(
+                    "expected the blocks of a job, found none: is the scheduler Tempo's own?");
         }
         String place = "a block of job " + job.getJobId();
         List<BlockMeta> inputs = metas(job.getRewrite().getInputsList(), place);

@@ -37,7 +37,7 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
     private final Endpoint address;
     private final GrpcChannels channels;
 
-    /** The one that answered last; null at first. */
+    /** The scheduler that answered last; null at first. */
     private volatile Endpoint last;
 
     private SchedulerClient(Endpoint address, GrpcChannels channels) {
@@ -130,7 +130,7 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
             } catch (StatusRuntimeException e) {
                 failure = e;
                 if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
-                    break; // another one would say the same
+                    break; // the other addresses would fail the same way
                 }
             }
         }

@@ -373,7 +373,7 @@ final class ActiveScheduler {
         merges.changed();
     }
 
-    // ---- now and then ----
+    // ---- periodic work ----
 
     /** Gives up the jobs of dead workers, and retries unfinished commits. */
     void maintain() throws IOException {

@@ -364,7 +364,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         return now;
     }
 
-    // ---- people ----
+    // ---- API and status ----
 
     /** Accepts redactions, whether or not this process has the lease. */
     public Redactions redactions() {

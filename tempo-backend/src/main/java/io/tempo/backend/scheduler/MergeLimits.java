@@ -24,7 +24,7 @@ record MergeLimits(
 
     MergeLimits {
         if (window.toSeconds() < 1) {
-            throw new IllegalArgumentException("a window has at least a second: " + window);
+            throw new IllegalArgumentException("a window must be at least a second: " + window);
         }
         if (minInputs < 2 || maxInputs < minInputs) {
             throw new IllegalArgumentException(

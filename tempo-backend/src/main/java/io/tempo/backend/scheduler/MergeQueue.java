@@ -46,8 +46,8 @@ final class MergeQueue {
     /**
      * Blocks of a tenant to be merged, or one that is to be rewritten.
      *
-     * @param expired traces that are left out; null if all stay
-     * @param asOf when those had expired
+     * @param expired traces to drop; null if all stay
+     * @param asOf the time as of which they have expired
      */
     record Merge(TenantId tenant, List<BlockMeta> inputs, ExpiredTraces expired, Instant asOf) {
 

@@ -75,7 +75,7 @@ final class SchedulerMetrics {
                 .record(took.isNegative() ? Duration.ZERO : took);
     }
 
-    /** A worker has given a job back; another one will do the work. */
+    /** Counts a job that a worker returned; another worker will run it. */
     void retried(RunningJob job) {
         Counter.builder(PREFIX + "jobs_retry_total")
                 .tag("tenant", job.tenant().value())
@@ -98,7 +98,7 @@ final class SchedulerMetrics {
         gauge(name + "remaining_seconds", tenant, "cause", cause.label()).set(left.toSeconds());
     }
 
-    /** A worker was told that there is nothing to do. */
+    /** Counts a poll that found no job. */
     void notFound(String worker) {
         Counter.builder(PREFIX + "jobs_not_found_total")
                 .tag("worker_id", worker)

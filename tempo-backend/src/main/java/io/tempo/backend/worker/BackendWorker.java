@@ -20,7 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 
 /**
- * Asks a scheduler for jobs and does them, one at a time, on a thread of low priority. Thread-safe.
+ * Polls a scheduler for jobs and runs them, one at a time, on a thread of low priority.
+ * Thread-safe.
  */
 public final class BackendWorker implements AutoCloseable {
 
@@ -90,7 +91,7 @@ public final class BackendWorker implements AutoCloseable {
                         Thread.ofPlatform().daemon().name("backend-worker-signs").factory());
     }
 
-    /** Begins to ask for jobs. */
+    /** Starts polling for jobs. */
     public void start() {
         long period = JobSource.SIGN_OF_LIFE.toMillis();
         var _ =
@@ -163,7 +164,7 @@ public final class BackendWorker implements AutoCloseable {
             return Optional.empty();
         } catch (RuntimeException | Error e) {
             // The thread must survive, or compaction would stop.
-            LOG.error("asking for jobs failed", e);
+            LOG.error("polling for jobs failed", e);
             problem = e.toString();
             return Optional.empty();
         }

@@ -101,7 +101,7 @@ class RandomFaultsProperties {
         server.scheduler.next(server.name).ifPresent(job -> begun.add(new Begun(server, job)));
     }
 
-    /** Reports to whoever has the lease now. */
+    /** Reports to the current lease holder. */
     private void end() throws IOException {
         if (!begun.isEmpty()) {
             Begun old = begun.remove(random.nextInt(begun.size()));

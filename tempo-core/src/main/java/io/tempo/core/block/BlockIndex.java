@@ -81,7 +81,7 @@ public record BlockIndex(List<TraceId> lastIds) {
         List<TraceId> ids = new ArrayList<>();
         try (JsonParser parser = JSON.createParser(json)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
-                throw new IOException(name + ": a block index is a JSON object");
+                throw new IOException(name + ": a block index must be a JSON object");
             }
             while (parser.nextToken() == JsonToken.FIELD_NAME) {
                 String key = parser.currentName();
@@ -91,7 +91,7 @@ public record BlockIndex(List<TraceId> lastIds) {
                     continue;
                 }
                 if (value != JsonToken.START_ARRAY) {
-                    throw new IOException(name + ": rowGroups of a block index is a list");
+                    throw new IOException(name + ": rowGroups of a block index must be a list");
                 }
                 while (parser.nextToken() != JsonToken.END_ARRAY) {
                     ids.add(traceId(parser, name, ids.size()));
@@ -117,7 +117,7 @@ public record BlockIndex(List<TraceId> lastIds) {
                     name
                             + ": entry "
                             + rowGroup
-                            + " of a block index is the base64 of a 16-byte trace id, not "
+                            + " of a block index must be the base64 of a 16-byte trace id, not "
                             + bytes.length
                             + " bytes");
         }

@@ -139,12 +139,12 @@ public final class BlockMetaJson {
         } catch (IllegalArgumentException e) {
             // told below, with the key
         }
-        throw new IllegalArgumentException(key + " is a UUID of 36 characters: got " + text);
+        throw new IllegalArgumentException(key + " must be a UUID of 36 characters: got " + text);
     }
 
     private static List<UUID> replaces(JsonNode array) {
         if (!array.isArray() && !array.isMissingNode() && !array.isNull()) {
-            throw new IllegalArgumentException("replaces is a list of block ids: got " + array);
+            throw new IllegalArgumentException("replaces must be a list of block ids: got " + array);
         }
         List<UUID> ids = new ArrayList<>(array.size());
         for (JsonNode id : array) {
@@ -170,7 +170,7 @@ public final class BlockMetaJson {
             return OffsetDateTime.parse(value.asText()).toInstant();
         } catch (DateTimeException e) {
             throw new IllegalArgumentException(
-                    key + " is an RFC 3339 time such as 2026-01-02T15:04:05Z: got " + value, e);
+                    key + " must be an RFC 3339 time such as 2026-01-02T15:04:05Z: got " + value, e);
         }
     }
 
@@ -184,7 +184,7 @@ public final class BlockMetaJson {
                 || value.longValue() < 0
                 || value.longValue() > max) {
             throw new IllegalArgumentException(
-                    key + " is a whole number from 0 to " + max + ": got " + value);
+                    key + " must be a whole number from 0 to " + max + ": got " + value);
         }
         return value.longValue();
     }

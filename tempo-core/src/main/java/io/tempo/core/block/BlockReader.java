@@ -111,7 +111,7 @@ public final class BlockReader {
                 throw new IOException(
                         "the file lacks the column "
                                 + leaf.path()
-                                + " that its format and dedicated columns ask for");
+                                + " that its format and dedicated columns require");
             }
         }
         int found = schema.parquet().leaves().size();

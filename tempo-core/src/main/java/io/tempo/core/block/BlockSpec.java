@@ -47,11 +47,11 @@ public record BlockSpec(
         requireNonNull(version, "version");
         if (!version.isWritable()) {
             throw new IllegalArgumentException(
-                    "blocks of format " + version + " are read, not written");
+                    "blocks of format " + version + " can be read, but not written");
         }
         if (rowGroupBytes <= 0 || rowGroupBytes > Integer.MAX_VALUE) {
             throw new IllegalArgumentException(
-                    "the size of a row group is 1 to "
+                    "the size of a row group must be 1 to "
                             + Integer.MAX_VALUE
                             + " bytes: "
                             + rowGroupBytes);

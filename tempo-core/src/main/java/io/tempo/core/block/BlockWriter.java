@@ -109,7 +109,7 @@ public final class BlockWriter implements AutoCloseable {
         TraceId first = traces.id(from);
         if (last != null && first.compareTo(last) <= 0) {
             throw new IllegalArgumentException(
-                    "block %s: trace %s cannot follow trace %s: a block's traces ascend by id"
+                    "block %s: trace %s cannot follow trace %s: traces must be sorted by id"
                             .formatted(spec.blockId(), first, last));
         }
         rowGroups.add(traces, from, to);
@@ -141,7 +141,7 @@ public final class BlockWriter implements AutoCloseable {
      */
     public BlockMeta finish() throws IOException {
         if (meta != null) {
-            throw new IllegalStateException("block " + spec.blockId() + " is finished already");
+            throw new IllegalStateException("block " + spec.blockId() + " is already finished");
         }
         rowGroups.finish();
         rowGroups = null;
@@ -166,7 +166,7 @@ public final class BlockWriter implements AutoCloseable {
             throw new IllegalStateException(
                     "block "
                             + spec.blockId()
-                            + (published ? " is published already" : " is not finished"));
+                            + (published ? " is already published" : " is not finished"));
         }
         sink.publish(meta);
         published = true;

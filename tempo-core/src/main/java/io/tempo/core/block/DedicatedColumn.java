@@ -49,7 +49,7 @@ public record DedicatedColumn(AttributeScope scope, String name, Type type, Set<
                 && scope != AttributeScope.RESOURCE
                 && scope != AttributeScope.EVENT) {
             throw new IllegalArgumentException(
-                    "a dedicated column has the scope resource, span or event: got "
+                    "the scope of a dedicated column must be resource, span or event: got "
                             + DedicatedColumns.scopeName(scope));
         }
         if (name.isEmpty()) {

@@ -197,13 +197,13 @@ public final class DedicatedColumns {
             return List.of();
         }
         if (!node.isArray()) {
-            throw new IllegalArgumentException("dedicated columns are a JSON array: got " + node);
+            throw new IllegalArgumentException("dedicated columns must be a JSON array: got " + node);
         }
         List<DedicatedColumn> columns = new ArrayList<>(node.size());
         for (JsonNode element : node) {
             if (!element.isObject()) {
                 throw new IllegalArgumentException(
-                        "dedicated column " + columns.size() + " is no JSON object: " + element);
+                        "dedicated column " + columns.size() + " is not a JSON object: " + element);
             }
             try {
                 columns.add(column(element));

@@ -59,7 +59,7 @@ final class EncodedLinks {
                 }
             }
         } catch (IOException e) {
-            throw rows.damaged(leaf, "has links that are damaged: " + e.getMessage());
+            throw rows.damaged(leaf, "has damaged links: " + e.getMessage());
         }
     }
 

@@ -8,9 +8,9 @@ import io.tempo.core.parquet.ParquetWriter;
 import java.io.IOException;
 
 /**
- * Cuts sorted traces into row groups, which end at the same traces however the traces are divided
- * into pieces. A row group that lies within one piece is written straight from its columns; the
- * traces of one that does not are copied into columns of their own first. Not thread-safe.
+ * Cuts sorted traces into row groups. The cuts are the same however the traces are divided into
+ * batches. A row group within one batch is written directly from its columns; one that spans
+ * batches is first copied into separate columns. Not thread-safe.
  */
 final class RowGroupCutter {
 
@@ -26,18 +26,18 @@ final class RowGroupCutter {
     private final long mostCopiedBytes;
     private final WrittenTraces written;
 
-    /** The piece that was added last, of which some traces are in no row group yet. */
+    /** The last batch, some of whose traces are not in a row group yet. */
     private SortedTraces piece;
 
     private RowGroupSizes sizes;
 
-    /** Made when a row group is written straight from the piece. */
+    /** Created when a row group is written directly from the batch. */
     private RowGroupWriter writer;
 
     private int from;
     private int to;
 
-    /** Traces of earlier pieces, which the row group begins with; null if there are none. */
+    /** Traces of earlier batches that start the row group; null if there are none. */
     private SpanColumnsBuilder copies;
 
     /** Estimated size of all traces that are in no row group yet. */
@@ -99,7 +99,7 @@ final class RowGroupCutter {
         size = 0;
     }
 
-    /** Copies the traces of the piece that are in no row group yet. */
+    /** Copies the batch's traces that are not in a row group yet. */
     private void copyRest() throws IOException {
         for (; from < to; from++) {
             if (copies == null) {

@@ -29,19 +29,19 @@ public final class ShardedBloomBuilder {
     public ShardedBloomBuilder(long expectedTraces, double falsePositiveRate, int shardSizeBytes) {
         if (!(falsePositiveRate > 0 && falsePositiveRate < 1)) {
             throw new IllegalArgumentException(
-                    "a bloom filter's false-positive rate is between 0 and 1: "
+                    "a bloom filter's false-positive rate must be between 0 and 1: "
                             + falsePositiveRate);
         }
         if (shardSizeBytes <= 0 || shardSizeBytes > MAX_SHARD_BYTES) {
             throw new IllegalArgumentException(
-                    "a bloom filter's shard size is 1 to "
+                    "a bloom filter's shard size must be 1 to "
                             + MAX_SHARD_BYTES
                             + " bytes: "
                             + shardSizeBytes);
         }
         if (expectedTraces < 0) {
             throw new IllegalArgumentException(
-                    "a bloom filter's expected number of traces is not negative: "
+                    "a bloom filter's expected number of traces must not be negative: "
                             + expectedTraces);
         }
         hashes = BloomFilter.hashes(expectedTraces, falsePositiveRate);

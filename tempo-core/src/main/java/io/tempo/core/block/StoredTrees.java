@@ -11,9 +11,9 @@ import java.util.function.Function;
 
 /**
  * The trees of a row group's traces: as stored, and completed where spans were stored without
- * numbers. Tempo gives none to spans that no root leads to, and takes a parent id of eight zero
- * bytes for a parent that is missing; such traces are numbered anew from their spans' ids, which
- * costs reading those. Not thread-safe.
+ * numbers. Tempo does not number spans that are unreachable from a root, and treats a parent id of
+ * eight zero bytes as a missing parent; such traces are renumbered, which requires reading their
+ * span ids. Not thread-safe.
  */
 final class StoredTrees {
 
@@ -161,7 +161,9 @@ final class StoredTrees {
         return numbers;
     }
 
-    /** Finds them by any of the three columns, which have their zeros in common. */
+    /**
+     * Finds the incomplete traces from any of the three columns, which are zero for the same spans.
+     */
     private void findIncomplete(long[] numbers) {
         int[] start = table.traceSpanStart();
         incomplete = new boolean[table.traceCount()];

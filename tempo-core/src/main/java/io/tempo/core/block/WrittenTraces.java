@@ -8,9 +8,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The traces that are in a block's file so far, as its index, its bloom filter and its meta need
- * them. Takes 16 bytes of memory for each trace: how large the bloom filter has to be is known only
- * at the end. Not thread-safe.
+ * The traces written to a block so far, for its index, bloom filter and meta. Takes 16 bytes of
+ * memory for each trace: the size of the bloom filter is known only at the end. Not thread-safe.
  */
 final class WrittenTraces {
 

@@ -18,7 +18,7 @@ public record ColumnSizes(int spans, int attributes, int strings, int stringByte
     /** An offset, and two to four slots of the hash table. */
     private static final long STRING_BYTES = 28;
 
-    /** Heap bytes of arrays of these lengths, about. */
+    /** Approximate heap bytes of arrays of these lengths. */
     public long memoryBytes() {
         return SPAN_BYTES * spans
                 + ATTRIBUTE_BYTES * attributes

@@ -32,7 +32,7 @@ public final class SpanParents {
 
     private int idCount;
 
-    /** Indexes in {@code ids} by hash, 1 added. */
+    /** Indexes in {@code ids} plus one, by hash. */
     private final int[] table;
 
     private SpanParents(int spans, long[] spanIds, long[] kinds) {
@@ -83,7 +83,7 @@ public final class SpanParents {
                 spans.stream().mapToLong(kind::applyAsInt).toArray());
     }
 
-    /** How many ids there are: those of the spans, then those of parents that are not there. */
+    /** The number of ids: those of the spans, then those of missing parents. */
     public int idCount() {
         return idCount;
     }
@@ -92,7 +92,7 @@ public final class SpanParents {
         return ids[index];
     }
 
-    /** Where the parent's id is; {@link #NONE} for a root. */
+    /** The index of the parent's id; {@link #NONE} for a root. */
     public int parent(int span) {
         return parents[span];
     }

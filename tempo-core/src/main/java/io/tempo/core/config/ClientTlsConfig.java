@@ -50,8 +50,7 @@ public record ClientTlsConfig(
         if (tlsCertPath.isEmpty() != tlsKeyPath.isEmpty()) {
             throw new IOException(
                     block
-                            + ": tls_cert_path and tls_key_path belong together, and only one is"
-                            + " set");
+                            + ": tls_cert_path and tls_key_path must both be set, but only one is");
         }
         checkFile(block + ".tls_cert_path", tlsCertPath);
         checkFile(block + ".tls_key_path", tlsKeyPath);
@@ -68,7 +67,7 @@ public record ClientTlsConfig(
             Path file = Path.of(path);
             file.getFileSystem().provider().checkAccess(file, AccessMode.READ);
             if (Files.isDirectory(file)) {
-                throw new FileSystemException(path, null, "is a folder, where a file is needed");
+                throw new FileSystemException(path, null, "is a folder, expected a file");
             }
         } catch (InvalidPathException e) {
             throw new IOException(key + ": " + e.getMessage(), e);

@@ -7,7 +7,7 @@ import java.time.Duration;
 /**
  * How long blocks are kept.
  *
- * @param blockRetention zero for ever
+ * @param blockRetention zero to keep blocks forever
  * @param compactedBlockRetention how long a merged block's sources are still readable
  * @param retentionConcurrency blocks deleted at a time; 0 for the default
  * @param maxBytes of all blocks of all tenants; 0 for no limit

@@ -7,12 +7,14 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 
-/** Says why a file or folder cannot be used: the messages of Java often have its path alone. */
+/**
+ * Describes why a file or folder cannot be used. Java's own messages often contain only the path.
+ */
 public final class FileFailure {
 
     private FileFailure() {}
 
-    /** The path and the reason, in one line; the own message of what is no failure of files. */
+    /** The path and the reason, in one line. Other exceptions keep their own message. */
     public static String describe(Throwable failure) {
         if (!(failure instanceof FileSystemException e) || e.getFile() == null) {
             return failure.getMessage() == null ? failure.toString() : failure.getMessage();
@@ -25,7 +27,7 @@ public final class FileFailure {
                                     + "'; give it access, or choose another path";
                     case NoSuchFileException _ -> "there is no such file or folder";
                     case NotDirectoryException _ -> "is not a folder";
-                    case FileAlreadyExistsException _ -> "is a file, where a folder is needed";
+                    case FileAlreadyExistsException _ -> "is a file, expected a folder";
                     default -> e.getReason();
                 };
         return reason == null || reason.isEmpty()

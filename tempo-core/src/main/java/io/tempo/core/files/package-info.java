@@ -1,2 +1,5 @@
-/** What files have to do with people: why one cannot be used. Knows nothing else of the project. */
+/**
+ * File helpers: readable error messages, and deletion of folder trees. Depends on no other package
+ * of the project.
+ */
 package io.tempo.core.files;

@@ -106,7 +106,7 @@ public final class LiveTraces {
                         new PushResult.Refusal(
                                 "live_traces_exceeded",
                                 liveTracesExceeded,
-                                "tenant %s has %,d live traces already (max_traces_per_user)"
+                                "tenant %s already has %,d live traces (max_traces_per_user)"
                                         .formatted(tenant, maxLive),
                                 (BitSet) exceeded.clone()));
             }

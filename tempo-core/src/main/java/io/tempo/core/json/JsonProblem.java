@@ -56,7 +56,7 @@ public record JsonProblem(String what, int line, int column) {
                     "the text ends within a string: expected its closing quote";
             case JsonEOFException end -> "the text ends early: expected " + expected(parser);
             case StreamConstraintsException beyond -> limits(parser);
-            default -> "this is no JSON: " + syntax(found.getOriginalMessage(), parser);
+            default -> "not valid JSON: " + syntax(found.getOriginalMessage(), parser);
         };
     }
 
@@ -121,8 +121,8 @@ public record JsonProblem(String what, int line, int column) {
     private static String limits(JsonParser parser) {
         StreamReadConstraints most =
                 parser == null ? StreamReadConstraints.defaults() : parser.streamReadConstraints();
-        return ("this is more than is read: expected at most %d levels, names of %d characters,"
-                        + " numbers of %d, strings of %d")
+        return ("the JSON exceeds a limit: expected at most %d levels, names of %d characters, numbers of %d, "
+                + "strings of %d")
                 .formatted(
                         most.getMaxNestingDepth(),
                         most.getMaxNameLength(),

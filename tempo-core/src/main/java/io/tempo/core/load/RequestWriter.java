@@ -131,7 +131,10 @@ abstract class RequestWriter implements RequestSource {
         return HexFormat.of().toHexDigits(random.nextLong());
     }
 
-    /** A random number that follows from the seed and two numbers, in whichever request. */
+    /**
+     * A random number that depends only on the seed and two numbers, so that all requests agree on
+     * it.
+     */
     final long hash(long first, long second) {
         return LoadShape.mix(LoadShape.mix(LoadShape.mix(~seed) + first) + second);
     }

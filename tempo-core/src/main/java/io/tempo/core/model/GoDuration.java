@@ -174,7 +174,7 @@ public final class GoDuration {
     }
 
     private static IllegalArgumentException tooLong(String text) {
-        return invalid(text, "longer than 64 bits of nanoseconds hold (292 years)");
+        return invalid(text, "longer than 292 years, the limit of 64-bit nanoseconds");
     }
 
     private static IllegalArgumentException invalid(String text, String why) {

@@ -51,7 +51,7 @@ public final class AnyValueJson {
             byte[] encoded = value(parser, 0);
             if (parser.nextToken() != null) {
                 throw new IllegalArgumentException(
-                        "the JSON of an attribute value goes on behind its end");
+                        "the JSON of an attribute value has trailing content");
             }
             return encoded;
         } catch (IOException e) {

@@ -19,7 +19,7 @@ public final class AttributeCursor {
     private int valueFrom;
     private int valueEnd;
 
-    /** Begins with the resource of the span that was read last. */
+    /** Starts at the resource of the span that was read last. */
     public void begin(SpanFields span) {
         bytes = span.bytes;
         fields = span.resource();
@@ -37,7 +37,7 @@ public final class AttributeCursor {
         return false;
     }
 
-    /** The array that the key lies in. */
+    /** The array that holds the key. */
     public byte[] bytes() {
         return bytes;
     }

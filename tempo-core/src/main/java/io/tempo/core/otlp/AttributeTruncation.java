@@ -40,7 +40,7 @@ public final class AttributeTruncation {
      */
     public record Cut(int resource, AttributeScope scope, String key, int bytes) {}
 
-    /** Is told of each attribute that is cut. */
+    /** Receives each truncated attribute. */
     @FunctionalInterface
     public interface Listener {
         void truncated(Cut cut);

@@ -68,7 +68,7 @@ public final class AttributeValue {
         number = value;
     }
 
-    /** There is no value. */
+    /** Resets to no value. */
     void clear() {
         bytes = NO_BYTES;
         offset = 0;
@@ -84,7 +84,7 @@ public final class AttributeValue {
         return type;
     }
 
-    /** The array that a string lies in. */
+    /** The array that holds a string. */
     public byte[] bytes() {
         return bytes;
     }

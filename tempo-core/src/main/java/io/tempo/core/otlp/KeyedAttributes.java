@@ -43,7 +43,7 @@ public final class KeyedAttributes {
         return value;
     }
 
-    /** Begins with another owner. */
+    /** Resets for another span or resource. */
     void begin(byte[] body) {
         bytes = body;
         Arrays.fill(from, -1);

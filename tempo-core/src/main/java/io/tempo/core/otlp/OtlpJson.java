@@ -92,7 +92,7 @@ public final class OtlpJson {
             throw e;
         } catch (IOException e) {
             // the encoding itself is wrong; no JSON was seen
-            throw new OtlpException("malformed OTLP/JSON: this is no text in UTF-8");
+            throw new OtlpException("malformed OTLP/JSON: not UTF-8 text");
         }
     }
 

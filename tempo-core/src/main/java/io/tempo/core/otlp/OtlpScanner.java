@@ -309,7 +309,7 @@ public final class OtlpScanner {
             throw malformed(
                     type,
                     tag,
-                    "has wire type " + (tag & 7) + ", but expected is " + field.wireType());
+                    "has wire type " + (tag & 7) + ", expected " + field.wireType());
         }
         if (field.message() == null) {
             skip(type, tag, end, 0);
@@ -404,7 +404,7 @@ public final class OtlpScanner {
         int p = pos;
         for (int shift = 0; shift < 70; shift += 7) {
             if (p == end) {
-                throw malformed(type, tag, "is cut within a number");
+                throw malformed(type, tag, "is truncated within a number");
             }
             byte b = bytes[p++];
             value |= (long) (b & 0x7F) << shift;

@@ -9,8 +9,8 @@ import java.util.List;
  * request, then {@link #read} its spans. All fields are those of the span that was read last; an
  * absent one is 0, an absent text has length 0.
  *
- * <p>Cost per span: a look at each of its fields, of which most are skipped; nothing is allocated.
- * Not thread-safe.
+ * <p>Cost per span: one pass over its fields, most of which are skipped; nothing is allocated. Not
+ * thread-safe.
  */
 public final class SpanFields {
 
@@ -39,7 +39,7 @@ public final class SpanFields {
     /** Attributes of the span's resource, of the keys that are read. */
     public final KeyedAttributes resourceAttributes;
 
-    /** The request; not to be written to. */
+    /** The request. Callers must not modify it. */
     public byte[] bytes;
 
     /** Bytes of the encoded span. */
@@ -83,7 +83,7 @@ public final class SpanFields {
         resourceAttributes = new KeyedAttributes(keys);
     }
 
-    /** Begins with a request. */
+    /** Starts reading a request. */
     public void begin(SpanBatch request) {
         batch = request;
         bytes = request.body;

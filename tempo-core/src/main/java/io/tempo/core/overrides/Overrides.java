@@ -157,7 +157,7 @@ public final class Overrides implements AutoCloseable {
             lastText = text;
             tenants.warnings().forEach(warning -> log.warn("{}", warning));
             if (!first) {
-                log.info("{}: limits of {} tenants read", file, tenants.byTenant().size());
+                log.info("{}: loaded the limits of {} tenants", file, tenants.byTenant().size());
             }
         }
         lastComplaint = null;
@@ -168,7 +168,7 @@ public final class Overrides implements AutoCloseable {
         if (!e.getMessage().equals(lastComplaint)) {
             lastComplaint = e.getMessage();
             for (ConfigProblem problem : e.problems()) {
-                log.error("limits stay as they were: {}", problem);
+                log.error("cannot reload overrides, keeping the previous limits: {}", problem);
             }
         }
     }
@@ -180,7 +180,7 @@ public final class Overrides implements AutoCloseable {
                 try {
                     reload();
                 } catch (RuntimeException e) {
-                    log.error("limits stay as they were", e);
+                    log.error("cannot reload overrides, keeping the previous limits", e);
                 }
             }
         } catch (InterruptedException e) {

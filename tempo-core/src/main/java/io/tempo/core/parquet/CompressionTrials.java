@@ -6,7 +6,7 @@ package io.tempo.core.parquet;
  */
 final class CompressionTrials {
 
-    /** Pages that shrink by less than this part of them are not worth the time. */
+    /** Pages that shrink by less than this fraction are not worth compressing. */
     private static final int LEAST_PART = 32;
 
     private static final int MOST_SKIPPED = 16;

@@ -20,8 +20,8 @@ final class ConstantChunks {
     private ConstantChunks() {}
 
     /**
-     * The value that all of a chunk are, encoded as its bounds are; null if the statistics do not
-     * vouch for one. Doubles never count, since their bounds leave out NaN and the sign of zero.
+     * The single value of a chunk, encoded like its bounds; null if the statistics do not prove
+     * one. Doubles never qualify, since their bounds omit NaN and the sign of zero.
      */
     static byte[] value(Leaf leaf, Statistics statistics) {
         if (statistics == null

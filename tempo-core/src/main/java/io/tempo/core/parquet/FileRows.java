@@ -26,7 +26,7 @@ public final class FileRows implements RowSource {
      * Rows {@code [from, to)}.
      *
      * @param file a view for these rows alone
-     * @param readAheadBytes how much of the file is read at a time, about
+     * @param readAheadBytes the approximate size of each read
      */
     public FileRows(ParquetFile file, int rowGroup, int from, int to, long readAheadBytes) {
         Objects.checkFromToIndex(from, to, file.rows(rowGroup));

@@ -107,7 +107,7 @@ public record FileSummary(List<RowGroup> rowGroups, List<Column> columns) {
                 }
             }
         } else if (chunk.isSetEncodings()) {
-            // Those of levels and dictionaries are among them.
+            // The footer's list includes the encodings of levels and dictionaries.
             chunk.getEncodings().stream()
                     .filter(encoding -> encoding != null)
                     .forEach(encoding -> encodings.add(encoding.name()));

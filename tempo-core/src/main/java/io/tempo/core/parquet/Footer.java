@@ -156,7 +156,7 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
         String place = "row group " + rowGroup + ", column " + leaf.path() + ": ";
         ColumnMetaData metadata = column.getMeta_data();
         if (metadata == null || column.isSetFile_path()) {
-            throw new MalformedException(place + "its metadata or data are in another place");
+            throw new MalformedException(place + "its metadata or data are in another file");
         }
         if (metadata.getType() != SchemaElements.type(leaf.type())
                 || !leaf.path().equals(String.join(".", metadata.getPath_in_schema()))) {

@@ -24,7 +24,10 @@ final class LeafGroup {
     /** Position among all groups of the schema; parents come first. */
     final int ordinal;
 
-    /** The leaf that tells the levels: one that every element has a value of, if there is any. */
+    /**
+     * The leaf that supplies the group's levels: one with a value for every element, if there is
+     * one.
+     */
     private int presence = -1;
 
     private boolean certain;
@@ -47,7 +50,7 @@ final class LeafGroup {
     /**
      * The group of each leaf of a schema.
      *
-     * @param unsure leaves that are not to tell the levels
+     * @param unsure leaves that must not supply the levels
      * @throws IllegalArgumentException if a repeated node has no leaf of its own
      */
     static LeafGroup[] of(ParquetSchema schema, BitSet unsure) {

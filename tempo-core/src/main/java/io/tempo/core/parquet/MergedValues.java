@@ -6,14 +6,14 @@ import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.PhysicalType;
 
 /**
- * The values of one leaf after the other, while they are copied together from several sources.
- * Keeps its arrays for the next leaf; not thread-safe.
+ * Collects the values of one leaf at a time from several sources. Reuses its arrays for the next
+ * leaf; not thread-safe.
  */
 final class MergedValues {
 
     private static final int MOST_KEPT = 1 << 24;
 
-    /** Where values repeat long strings, these together may be far longer than a file is. */
+    /** Repeated long strings may expand to far more than the size of a file. */
     private static final int MOST_TEXT = 1 << 28;
 
     private int[] ids = new int[0];
@@ -23,13 +23,13 @@ final class MergedValues {
     private LeafData[] data;
     private boolean strings;
 
-    /** Null where equal strings stay apart. */
+    /** Null if strings are not deduplicated. */
     private ByteDictionary dictionary;
 
     /** For each source the id of each of its strings in the dictionary, plus one; 0 if unknown. */
     private int[][] known;
 
-    /** Strings that stay apart, one for each value. */
+    /** Strings that are not deduplicated, one for each value. */
     private byte[] text = new byte[0];
 
     private int[] textEnd = new int[0];

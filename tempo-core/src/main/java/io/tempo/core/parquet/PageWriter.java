@@ -24,8 +24,8 @@ import java.util.zip.CRC32;
 final class PageWriter implements AutoCloseable {
 
     /**
-     * About how many bytes of values a page has. Larger pages save hardly any disk, and slow down
-     * the reading of single traces, which need a page of each column.
+     * The approximate size of a page's values. Larger pages save hardly any disk, and slow down the
+     * reading of single traces, which need a page of each column.
      */
     static final int PAGE_BYTES = 1 << 14;
 
@@ -35,7 +35,8 @@ final class PageWriter implements AutoCloseable {
     private static final int TRIED_NUMBERS = 1 << 9;
 
     /**
-     * PLAIN numbers take longer to read, so they have to be smaller than this part of the others.
+     * PLAIN numbers take longer to read, so they have to be smaller than this fraction of the delta
+     * encoding.
      */
     private static final double PLAIN_PART = 0.8;
 
@@ -48,7 +49,7 @@ final class PageWriter implements AutoCloseable {
     private final ByteSink header = new ByteSink(256);
     private final CRC32 crc = new CRC32();
 
-    // The chunk's.
+    // State of the current chunk.
     private Leaf leaf;
     private ColumnOptions options;
     private LeafData data;
@@ -83,8 +84,8 @@ final class PageWriter implements AutoCloseable {
     }
 
     /**
-     * Whether 64-bit integers take clearly less as PLAIN than as differences, once compressed: the
-     * start times of spans, of which few are near those of the next trace. Tries the first ones.
+     * Whether 64-bit integers compress clearly better as PLAIN than delta-encoded, as the start
+     * times of spans do, since few are near those of the next trace. Tests the first values.
      */
     boolean arePlainSmaller(LeafData numbers) {
         int count = Math.min(numbers.valueCount(), TRIED_NUMBERS);
@@ -149,10 +150,10 @@ final class PageWriter implements AutoCloseable {
      * Writes a data page.
      *
      * @param from its first entry
-     * @param to the entry behind it
+     * @param to the entry after its last
      * @param rows how many rows these are
      * @param value its first value
-     * @return the value behind it
+     * @return the value after its last
      * @throws IllegalArgumentException if the levels have more values than there are
      */
     int writeData(int from, int to, int rows, int value) throws IOException {

@@ -16,7 +16,7 @@ import java.util.List;
  */
 final class RepetitionFrames {
 
-    /** More than the columns of a trace have. */
+    /** More than the number of columns of a trace. */
     private static final int MOST = 24;
 
     /**

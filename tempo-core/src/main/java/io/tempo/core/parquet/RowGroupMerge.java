@@ -197,10 +197,7 @@ final class RowGroupMerge {
         return isJoined(group) ? parts : rows;
     }
 
-    /**
-     * Whether equal strings are to get one id: not where there was none in any source, because they
-     * hardly repeat.
-     */
+    /** Whether to deduplicate strings: not if no source did, because then they hardly repeat. */
     private boolean distinct(Leaf leaf, LeafData[] data) {
         if (leaf.type() != PhysicalType.BYTE_ARRAY
                 || options.get(leaf.ordinal()).encoding() != Encoding.DICTIONARY) {
@@ -247,7 +244,7 @@ final class RowGroupMerge {
         }
     }
 
-    /** Every element has a value; gives the definition levels. */
+    /** Copies the values of a leaf that every element has; returns the definition levels. */
     private byte[] copyRequired(Leaf leaf, Shape shape, LeafData[] data) throws IOException {
         checkElements(leaf, shape, data, data.length);
         values.reserve(shape.elements());
@@ -296,7 +293,7 @@ final class RowGroupMerge {
                                 .formatted(leaf.path(), found, expected)));
     }
 
-    /** Elements may lack a value; gives the definition levels. */
+    /** Copies the values of a leaf that elements may lack; returns the definition levels. */
     private byte[] copyOptional(Leaf leaf, Shape shape, LeafData[] data) throws IOException {
         int max = leaf.maxDefinition();
         int total = 0;
@@ -468,7 +465,7 @@ final class RowGroupMerge {
             }
         }
         int entries = runEntry[runs.count];
-        // With an entry for each of the parent's, levels are the same: they are encoded once.
+        // With one entry per entry of the parent, the levels are the same and are encoded once.
         boolean alike = isJoined(group) == isJoined(group.parent) && entries == parent.entries();
         return new Shape(
                 alike ? parent.repetition : repetition(group, parent, data, runEntry, fromEntry),

@@ -16,7 +16,7 @@ import java.util.List;
  * one after the other; everything that is not below that node, and some leaves that are, come from
  * a source of their own.
  *
- * <p>In memory is one leaf at a time, of all sources and merged. Not thread-safe.
+ * <p>Only one leaf is in memory at a time, from all sources and merged. Not thread-safe.
  */
 public final class RowMerge {
 

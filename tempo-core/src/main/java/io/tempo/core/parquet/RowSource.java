@@ -24,8 +24,8 @@ public interface RowSource {
     LeafData read(int leaf) throws IOException;
 
     /**
-     * The entries of a leaf whose repetition levels are not needed and may be null. So may the
-     * definition levels be where every entry has a value. The arrays may be longer than needed.
+     * The entries of a leaf whose repetition levels are not needed and may be null. The definition
+     * levels may be null too, if every entry has a value. The arrays may be longer than needed.
      */
     default LeafData readEntries(int leaf) throws IOException {
         return read(leaf);

@@ -11,7 +11,7 @@ import java.util.List;
  */
 public final class SeenLevels {
 
-    /** More than the columns of a trace have of either kind. */
+    /** More than the distinct levels of either kind among a trace's columns. */
     private static final int MOST = 48;
 
     private final List<Rows> repetition = new ArrayList<>();
@@ -38,7 +38,7 @@ public final class SeenLevels {
      * @param count entries of the page
      * @param found rows of the page
      * @param first the first entry of the rows
-     * @param end the entry behind their last
+     * @param end the entry after their last
      * @param levels the repetition levels of these entries
      */
     record Rows(
@@ -53,9 +53,9 @@ public final class SeenLevels {
      * Which values some entries of a page have.
      *
      * @param from the first entry
-     * @param to the entry behind the last
+     * @param to the entry after the last
      * @param first the first value, counted in the page
-     * @param end the value behind their last
+     * @param end the value after their last
      * @param levels the definition levels of these entries
      */
     record Values(Encoded of, int from, int to, int first, int end, byte[] levels) {

@@ -11,7 +11,10 @@ import java.nio.ByteBuffer;
  */
 final class WholeFileReader implements RangeReader {
 
-    /** Files may take this part of the cache; one that fills it would be read again and again. */
+    /**
+     * The fraction of the cache that a file may take; a file that filled it would be evicted and
+     * read repeatedly.
+     */
     private static final int LEAST_IN_CACHE = 16;
 
     private final RangeReader file;
@@ -38,7 +41,7 @@ final class WholeFileReader implements RangeReader {
     @Override
     public ByteBuffer read(long offset, int length) throws IOException {
         if (offset < 0 || length < 0 || offset > size() - length) {
-            return file.read(offset, length); // it refuses, with the name of the object
+            return file.read(offset, length); // the reader throws, naming the object
         }
         ByteBuffer content = cache.get(this, Kind.FILE, 0, ByteBuffer.class);
         if (content == null) {

@@ -126,7 +126,7 @@ final class MetricsParser {
         Token word = cursor.peek();
         if (!word.isWord("topk") && !word.isWord("bottomk")) {
             throw cursor.unexpected(
-                    "topk() or bottomk(): nothing else may follow a metrics function behind '|'");
+                    "topk() or bottomk(): nothing else may follow a metrics function after '|'");
         }
         cursor.next();
         cursor.expect("(", "after '" + word.text() + "'");

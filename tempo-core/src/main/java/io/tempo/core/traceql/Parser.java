@@ -54,7 +54,7 @@ final class Parser {
     Field onlyField() {
         cursor.expect("{", "at the start");
         Field field = fields.field();
-        cursor.expect("}", "behind the attribute");
+        cursor.expect("}", "after the attribute");
         cursor.expectEnd();
         return field;
     }
@@ -108,7 +108,7 @@ final class Parser {
         cursor.enter(open);
         Operand content = groupContent(open.at());
         if (content instanceof Operand.Metrics && !cursor.isSymbol(")")) {
-            throw cursor.unexpected("an arithmetic operator or ')' behind " + content.describe());
+            throw cursor.unexpected("an arithmetic operator or ')' after " + content.describe());
         }
         cursor.expect(")", "to close the '(' at " + open.at());
         cursor.leave();

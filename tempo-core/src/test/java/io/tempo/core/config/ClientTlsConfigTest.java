@@ -38,7 +38,7 @@ class ClientTlsConfigTest {
                 "ingest.kafka.tls_key_path: " + absent + ": there is no such file or folder");
         assertRefused(
                 files("", "", folder, false),
-                "ingest.kafka.tls_ca_path: " + folder + " is a folder, where a file is needed");
+                "ingest.kafka.tls_ca_path: " + folder + " is a folder, expected a file");
         assertThatThrownBy(() -> files("", "", "a\0b", false).checkFiles("ingest.kafka"))
                 .isInstanceOf(IOException.class)
                 .hasMessageStartingWith("ingest.kafka.tls_ca_path: ");
@@ -50,7 +50,7 @@ class ClientTlsConfigTest {
     void aCertificateNeedsItsKey() throws IOException {
         Path there = Files.writeString(folder.resolve("there.pem"), "");
         String message =
-                "ingest.kafka: tls_cert_path and tls_key_path belong together, and only one is set";
+                "ingest.kafka: tls_cert_path and tls_key_path must both be set, but only one is";
         assertRefused(files(there, "", "", false), message);
         assertRefused(files("", there, "", false), message);
     }

@@ -33,9 +33,7 @@ class FileFailureTest {
         } catch (IOException e) {
             assertThat(FileFailure.of("storage.trace.local.path", e))
                     .hasMessage(
-                            "storage.trace.local.path: "
-                                    + file
-                                    + " is a file, where a folder is needed");
+                            "storage.trace.local.path: " + file + " is a file, expected a folder");
         }
     }
 }

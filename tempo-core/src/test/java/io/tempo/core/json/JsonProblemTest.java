@@ -40,11 +40,11 @@ final class JsonProblemTest {
                 "{\"a\": [1, 2    | ends early: expected a value or the end of the list",
                 "{\"a\": \"b      | ends within a string",
                 "{\"a             | ends within a string",
-                "{\"a\": 1 \"b\"} | no JSON: expected",
-                "[1 2]            | no JSON: expected a value or the end of the list",
-                "nothing          | no JSON: expected a value",
-                "{a: 1}           | no JSON: expected a name in quotes",
-                "]                | no JSON: expected a value, got ']'",
+                "{\"a\": 1 \"b\"} | not valid JSON: expected",
+                "[1 2]            | not valid JSON: expected a value or the end of the list",
+                "nothing          | not valid JSON: expected a value",
+                "{a: 1}           | not valid JSON: expected a name in quotes",
+                "]                | not valid JSON: expected a value, got ']'",
                 "{\"a\": NaN}       | the value of \"a\", got NaN without quotes",
                 "[-Infinity]      | a value or the end of the list, got -Infinity without quotes",
                 "{\"a\": None}      | the value of \"a\", got 'None'",
@@ -92,7 +92,7 @@ final class JsonProblemTest {
                 "{\"resourceSpans\": [ | line 1, column 20: the text ends early: expected a value",
                 "{\"resourceSpans\": [{\"resource\": {\"attributes\": [{\"key\": \"a | within a"
                         + " string",
-                "{\"resourceSpans\": x | this is no JSON: expected"
+                "{\"resourceSpans\": x | not valid JSON: expected"
             })
     void spansAsJsonAreRefusedInTheseWords(String json, String words) {
         assertThatThrownBy(() -> OtlpJson.toProtobuf(json.strip().getBytes(StandardCharsets.UTF_8)))

@@ -96,19 +96,19 @@ class OtlpScannerTest {
 
     @ParameterizedTest
     @CsvSource({
-        "0a, TracesData.resource_spans is cut within a number",
+        "0a, TracesData.resource_spans is truncated within a number",
         "0a05, 'at byte 2: TracesData.resource_spans claims 5 bytes, but 0 remain'",
         "0affffffffffffffffff01, claims 18446744073709551615 bytes",
         "0affffffff07, 'claims 2147483647 bytes, but 0 remain'",
-        "08ffffffffffffffffffff01, 'has wire type 0, but expected is 2'",
+        "08ffffffffffffffffffff01, 'has wire type 0, expected 2'",
         "a806ffffffffffffffffffff01, field 101 has a number of more than 10 bytes",
-        "0800, 'resource_spans has wire type 0, but expected is 2'",
-        "0a020800, 'ResourceSpans.resource has wire type 0, but expected is 2'",
+        "0800, 'resource_spans has wire type 0, expected 2'",
+        "0a020800, 'ResourceSpans.resource has wire type 0, expected 2'",
         "0a0412021201, 'Span', ",
         "00, impossible number 0",
         "0200, impossible number 0",
         "ffffffffff01, impossible number",
-        "0e, 'resource_spans has wire type 6, but expected is 2'",
+        "0e, 'resource_spans has wire type 6, expected 2'",
         "ae06, has the undefined wire type 6",
         "a406, ends a group that has not begun",
         "a306, is a group without an end",
@@ -118,8 +118,8 @@ class OtlpScannerTest {
         "ad0601, 'needs 4 bytes, but 1 remain'",
         "0a070a050a030a0161, ''",
         "0a090a070a050a01611201, 'KeyValue.value claims 1 bytes, but 0 remain'",
-        "0a0a0a080a060a0161120110, 'AnyValue.bool_value is cut within a number'",
-        "0a0a0a080a060a016112010a, 'AnyValue.string_value is cut within a number'",
+        "0a0a0a080a060a0161120110, 'AnyValue.bool_value is truncated within a number'",
+        "0a0a0a080a060a016112010a, 'AnyValue.string_value is truncated within a number'",
     })
     void refusesWhatIsMalformed(String hex, String message) throws OtlpException {
         byte[] body = HexFormat.of().parseHex(hex);

@@ -26,7 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** Holds what is read of single spans and resources to protobuf's generated classes. */
+/** Compares the fields read from spans and resources with protobuf's generated classes. */
 class SpanFieldsProperties {
 
     private static final List<String> KEYS =

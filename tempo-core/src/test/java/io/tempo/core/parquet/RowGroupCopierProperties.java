@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** Copied row groups are read as the ones that they are copies of. */
+/** Copied row groups read the same as their originals. */
 class RowGroupCopierProperties {
 
     @Property(tries = 60)

@@ -248,6 +248,6 @@ class GrpcChannelsTest {
                                         "tls_enabled: true",
                                         file("tls_cert_path", client.certificate())))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("belong together");
+                .hasMessageContaining("must both be set");
     }
 }

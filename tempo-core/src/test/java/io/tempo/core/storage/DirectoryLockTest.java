@@ -30,6 +30,6 @@ class DirectoryLockTest {
         Path file = Files.createFile(folder.resolve("file"));
         assertThatThrownBy(() -> DirectoryLock.take("wal.path", file))
                 .hasMessageContaining("wal.path: " + file)
-                .hasMessageContaining("is a file, where a folder is needed");
+                .hasMessageContaining("is a file, expected a folder");
     }
 }

@@ -7,9 +7,9 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 
 /**
- * Where a Kafka broker's JVM finds its classes: in the jars that {@code test-servers/kafka} has
- * copied, of which the first broker that ends in order leaves an archive; with it a start costs
- * half. Where Maven has not packaged that module, it is the class path of the test.
+ * The class path of a Kafka broker's JVM: the jars that {@code test-servers/kafka} has copied, or
+ * the test's class path if Maven has not packaged that module. The first broker that exits cleanly
+ * leaves a class archive, which halves later start times.
  */
 final class BrokerClasses {
 

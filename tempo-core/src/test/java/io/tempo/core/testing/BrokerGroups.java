@@ -11,11 +11,11 @@ import java.nio.file.Path;
 import java.util.concurrent.ExecutionException;
 
 /**
- * Finds out whether a broker that was killed has its consumer groups again.
+ * Checks whether a killed broker has reloaded its consumer groups.
  *
- * <p>Such a broker begins to load them as the leader that it was, is deposed, and is elected anew.
- * On a slow machine Kafka 4.3 then takes the failure of the first load for that of the second, and
- * serves no group until its next start.
+ * <p>Such a broker starts to load them as the former leader, loses the leadership, and is elected
+ * again. On a slow machine Kafka 4.3 then takes the failure of the first load for that of the
+ * second, and serves no group until its next start.
  */
 final class BrokerGroups {
 

@@ -17,8 +17,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A Java process of a test. What it writes to its standard streams goes to a file; failures show
- * the end of it. Ends with this JVM at the latest.
+ * A Java process of a test. Its output goes to a file; failures show the end of it. Ends with this
+ * JVM at the latest.
  */
 public final class ChildJvm implements AutoCloseable {
 

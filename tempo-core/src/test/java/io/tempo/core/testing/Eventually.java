@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Waits for what other threads and processes do. A wait that lasts three minutes, or that is
- * interrupted, fails and says what it last saw.
+ * Waits for conditions that other threads and processes bring about. A wait fails after three
+ * minutes or when interrupted, and reports the last value that it saw.
  */
 public final class Eventually {
 

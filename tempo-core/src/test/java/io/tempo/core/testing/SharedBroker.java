@@ -6,7 +6,8 @@ import java.nio.file.Path;
 
 /**
  * One real broker for all tests of a JVM, which ends with it. Tests have topics and groups of their
- * own, and leave the broker running. It speaks TLS as well, and wants to be shown {@link #client}.
+ * own, and leave the broker running. It speaks TLS as well, and requires the certificate {@link
+ * #client}.
  *
  * <p>A class that uses it has the resource lock {@link #LOCK}, since some tests restart the broker.
  */

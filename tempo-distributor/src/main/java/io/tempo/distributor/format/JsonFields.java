@@ -28,7 +28,7 @@ import java.util.Arrays;
  * Reads JSON as a stream of tokens down to the spans, and each span as a tree whose fields are read
  * with type checks. A field that is null counts as absent. Not thread-safe.
  */
-final class JsonFields extends Fields {
+final class JsonFields extends FieldReader {
 
     /** Deep enough for the nested attribute values of OTLP. */
     private static final int MAX_NESTING = 160;

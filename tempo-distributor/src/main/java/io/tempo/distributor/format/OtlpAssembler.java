@@ -107,7 +107,7 @@ public final class OtlpAssembler {
         encodedBytes += withHeader;
     }
 
-    /** About how large the request is by now. */
+    /** The approximate size of the request so far. */
     int encodedBytes() {
         return encodedBytes;
     }

@@ -15,7 +15,7 @@ import java.util.Deque;
  * {@link #next} finds. Generated classes are not used because they would hold all spans of a
  * request as objects. Not thread-safe.
  */
-final class ProtobufFields extends Fields {
+final class ProtobufFields extends FieldReader {
 
     /** A message that is being read, and the limit to restore at its end. */
     private record Message(String name, int outerLimit) {}
@@ -101,7 +101,7 @@ final class ProtobufFields extends Fields {
 
     void skip() throws RequestException {
         if (!read(() -> in.skipField(tag))) {
-            throw malformed("a group ends that has not begun");
+            throw malformed("an end-group tag has no start");
         }
     }
 }

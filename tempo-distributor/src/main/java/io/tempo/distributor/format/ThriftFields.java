@@ -24,7 +24,7 @@ import java.util.Deque;
  * read or {@link #skip} each field that {@link #next} finds. Generated classes are not used because
  * they allocate lists of the declared size. Not thread-safe.
  */
-final class ThriftFields extends Fields {
+final class ThriftFields extends FieldReader {
 
     private static final int MAX_SKIPPED_DEPTH = 32;
 

@@ -18,7 +18,7 @@ record ZipkinEndpoint(String serviceName, String ipv4, String ipv6, long port) {
     static final ZipkinEndpoint NONE = new ZipkinEndpoint("", "", "", 0);
 
     /** An address of 4 or 16 bytes as text; "" for no bytes. */
-    static String address(ByteString bytes, Fields in) throws RequestException {
+    static String address(ByteString bytes, FieldReader in) throws RequestException {
         if (bytes.isEmpty()) {
             return "";
         }

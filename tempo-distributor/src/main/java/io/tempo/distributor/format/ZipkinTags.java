@@ -63,7 +63,7 @@ final class ZipkinTags {
                                     .streamReadConstraints(
                                             StreamReadConstraints.builder()
                                                     .maxNestingDepth(32)
-                                                    .maxTokenCount(Fields.MAX_SPAN_FIELDS)
+                                                    .maxTokenCount(FieldReader.MAX_SPAN_FIELDS)
                                                     .build())
                                     .build())
                     .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);

@@ -33,7 +33,7 @@ final class Forwarder implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final String name;
-    private final DropFilter filter;
+    private final ForwardFilter filter;
     private final ClientFactory connections;
     private final Map<String, WebClient> endpoints = new LinkedHashMap<>();
 
@@ -47,7 +47,7 @@ final class Forwarder implements AutoCloseable {
         if (!config.backend().equals("otlpgrpc") || grpc.endpoints().isEmpty()) {
             throw new IOException(key + ": needs backend otlpgrpc, and otlpgrpc.endpoints");
         }
-        filter = new DropFilter(key + ".filter.traces", config.filter().traces());
+        filter = new ForwardFilter(key + ".filter.traces", config.filter().traces());
         Map<String, Endpoint> addresses = new LinkedHashMap<>();
         for (String address : grpc.endpoints()) {
             addresses.put(address, endpoint(key, address));
@@ -101,9 +101,9 @@ final class Forwarder implements AutoCloseable {
     }
 
     /**
-     * Sends what the filter leaves of a request to all endpoints, and waits for their answers.
+     * Sends the filtered request to all endpoints, and waits for their answers.
      *
-     * @throws IOException naming the endpoints that did not take it
+     * @throws IOException naming the endpoints that did not accept it
      */
     void forward(TenantId tenant, byte[] request) throws IOException {
         byte[] message = filter.apply(request);

@@ -191,7 +191,7 @@ public final class Forwarders implements SpanSink, AutoCloseable {
         }
     }
 
-    /** Sends what is queued for a few seconds, and drops the rest. */
+    /** Sends queued requests for a few seconds, and drops the rest. */
     @Override
     public void close() {
         queues.values().forEach(queue -> queue.workers.shutdown());
@@ -201,7 +201,7 @@ public final class Forwarders implements SpanSink, AutoCloseable {
             if (!Uninterruptibles.awaitTerminationUninterruptibly(queue.workers, left)) {
                 queue.workers
                         .shutdownNow()
-                        .forEach(_ -> queue.drop(queue.overflows, "the process stops"));
+                        .forEach(_ -> queue.drop(queue.overflows, "the process is stopping"));
             }
         }
         targets.values().forEach(target -> target.forwarder.close());

@@ -189,7 +189,8 @@ class DecoderProperties {
 
     @Example
     void theFieldsOfOneSpanAreBounded() {
-        String json = "[{\"annotations\":[" + "{},".repeat(Fields.MAX_SPAN_FIELDS / 2) + "{}]}]";
+        String json =
+                "[{\"annotations\":[" + "{},".repeat(FieldReader.MAX_SPAN_FIELDS / 2) + "{}]}]";
         assertThatThrownBy(
                         () ->
                                 Decoding.otlp(

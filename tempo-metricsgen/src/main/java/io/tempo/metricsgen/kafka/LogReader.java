@@ -35,12 +35,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Has metrics made of the span log: as a member of a consumer group, whose members share out the
- * partitions. All spans of a trace are in one partition, so both sides of a request come to the
- * same generator.
+ * Feeds the span log to the generator, as a member of a consumer group. All spans of a trace are in
+ * one partition, so the client and server spans of a request reach the same generator.
  *
- * <p>A partition is read from where the group has left it. Spans that are too old for metrics are
- * skipped at once, however many there are. Thread-safe.
+ * <p>A partition is read from the group's committed offset. Spans that are too old for metrics are
+ * skipped with a seek. Thread-safe.
  */
 public final class LogReader implements AutoCloseable {
 
@@ -62,17 +61,17 @@ public final class LogReader implements AutoCloseable {
     private final PartitionLag lag;
     private final CompletableFuture<String> failure = new CompletableFuture<>();
 
-    /** Those that are this process's, and whether it is known from where they are read. */
+    /** The assigned partitions, and whether their start offset is known. */
     private final Map<LogPartition, Boolean> partitions = new ConcurrentHashMap<>();
 
     private volatile SpanLogReader reader;
     private Instant upkeep = Instant.EPOCH;
 
     /**
-     * Checks the configuration; reaches for nothing yet.
+     * Checks the configuration, without connecting.
      *
-     * @param generator takes the spans; it is not closed with this
-     * @throws IllegalArgumentException naming the key of the configuration that is wrong
+     * @param generator receives the spans; it is not closed with this reader
+     * @throws IllegalArgumentException naming the invalid configuration key
      */
     public LogReader(
             Config config, MetricsGenerator generator, Clock clock, MeterRegistry registry) {
@@ -85,7 +84,7 @@ public final class LogReader implements AutoCloseable {
             KafkaClients clients,
             Clock clock,
             MeterRegistry registry) {
-        settings.consumer(); // complains now, not in the background
+        settings.consumer(); // fail now, not in the background
         this.settings = settings;
         this.generator = generator;
         this.clients = clients;
@@ -109,20 +108,20 @@ public final class LogReader implements AutoCloseable {
     }
 
     /**
-     * Checks what the configuration says, without connecting.
+     * Checks the configuration, without connecting.
      *
-     * @throws IllegalArgumentException naming the key that is wrong
+     * @throws IllegalArgumentException naming the invalid key
      */
     public static void check(Config config) {
         LogReaderSettings.of(config).consumer();
     }
 
-    /** Begins to read in the background; Kafka need not be there yet. */
+    /** Starts reading in the background; Kafka need not be reachable yet. */
     public void start() {
         thread.start();
     }
 
-    /** Why no spans are read; empty if they are, or would be if there were any. */
+    /** Why the log is not being read; empty if the reader is healthy. */
     public Optional<String> unreadyReason() {
         SpanLogReader now = reader;
         return thread.problem()
@@ -131,11 +130,11 @@ public final class LogReader implements AutoCloseable {
                                 now != null && now.joined()
                                         ? Optional.empty()
                                         : Optional.of(
-                                                "the group %s has not given it partitions yet"
+                                                "group %s has not assigned partitions to this instance yet"
                                                         .formatted(settings.group())));
     }
 
-    /** Completed with the reason, in one line, if it cannot read on whatever happens around it. */
+    /** Completes with a one-line reason if the reader fails permanently. */
     public CompletableFuture<String> failure() {
         return failure;
     }
@@ -181,7 +180,7 @@ public final class LogReader implements AutoCloseable {
                             + settings.group()
                             + " as "
                             + settings.instance()
-                            + ": each needs a metrics_generator.instance_id of its own";
+                            + ": each needs its own metrics_generator.instance_id";
             thread.problem(reason);
             failure.complete(reason);
             return false;
@@ -199,7 +198,7 @@ public final class LogReader implements AutoCloseable {
         }
     }
 
-    /** Reads on, for half a second at most. */
+    /** Polls once, for at most half a second. */
     private void step(SpanLogReader from) throws InterruptedException {
         partitions.replaceAll((partition, found) -> found || findStart(from, partition));
         try {
@@ -228,11 +227,11 @@ public final class LogReader implements AutoCloseable {
                     && committed.offset() <= from.times().end(partition.topicPartition())) {
                 start = committed.offset();
             }
-            log.info("{} is read from offset {}", partition.topicPartition(), start);
+            log.info("Reading {} from offset {}", partition.topicPartition(), start);
             from.read(partition, new OffsetAndMetadata(start));
             return true;
         } catch (RetriableException e) {
-            log.debug("where to read {} is not known yet", partition.topicPartition(), e);
+            log.debug("Cannot find the start offset of {} yet", partition.topicPartition(), e);
             return false;
         }
     }
@@ -255,7 +254,7 @@ public final class LogReader implements AutoCloseable {
             admin.ends(partitions.keySet().stream().map(LogPartition::number).toList())
                     .forEach((number, end) -> tellLag(number, end, asked));
         } catch (KafkaException e) {
-            log.debug("where partitions end is not known", e);
+            log.debug("Cannot fetch the end offsets of partitions", e);
         }
     }
 
@@ -271,7 +270,7 @@ public final class LogReader implements AutoCloseable {
         }
     }
 
-    /** Stops reading, commits, and leaves the group for good or for a while. */
+    /** Stops reading and commits offsets. Leaves the group if the settings say so. */
     @Override
     public void close() {
         thread.close(

@@ -16,11 +16,11 @@ import java.util.Map;
  * How a metrics-generator reads the span log.
  *
  * @param instance its name in the group
- * @param group whose members share out the partitions
- * @param otlp whether values of records are OTLP, and not Tempo's
- * @param leaveOnClose whether others take over its partitions at once when it stops, or only if it
- *     does not come back in time
- * @param sessionTimeout after which others take over its partitions if nothing is heard of it
+ * @param group the consumer group
+ * @param otlp whether record values are OTLP instead of Tempo's format
+ * @param leaveOnClose whether its partitions are reassigned as soon as it stops, or only after the
+ *     session timeout
+ * @param sessionTimeout how long it may be silent before its partitions are reassigned
  */
 record LogReaderSettings(
         IngestConfig.Kafka kafka,
@@ -30,7 +30,7 @@ record LogReaderSettings(
         boolean leaveOnClose,
         Duration sessionTimeout) {
 
-    /** Shorter than the slack that spans have, so that whoever takes over misses none. */
+    /** Shorter than the ingestion slack, so that the next owner of a partition misses no spans. */
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(20);
 
     private static final int FETCH_BYTES = 16 << 20;
@@ -38,7 +38,7 @@ record LogReaderSettings(
     private static final int ANSWER_MILLIS = 5_000;
 
     /**
-     * @throws IllegalArgumentException naming the key of the configuration that is wrong
+     * @throws IllegalArgumentException naming the invalid configuration key
      */
     static LogReaderSettings of(Config config) {
         MetricsGeneratorConfig generator = config.metricsGenerator();
@@ -52,7 +52,7 @@ record LogReaderSettings(
                 SESSION_TIMEOUT);
     }
 
-    /** Of the client that reads the log as a member of the group. */
+    /** The properties of the Kafka consumer. */
     Map<String, Object> consumer() {
         Map<String, Object> map = KafkaClientSettings.reader(kafka, group);
         map.putIfAbsent(

@@ -1,5 +1,5 @@
 /**
  * The span log as the source of a {@link io.tempo.metricsgen.MetricsGenerator}, for a process that
- * makes metrics of spans and nothing else.
+ * runs only the metrics-generator.
  */
 package io.tempo.metricsgen.kafka;

@@ -1,17 +1,17 @@
 package io.tempo.metricsgen.processor;
 
 /**
- * What the service graph made of the spans so far.
+ * Totals of the service graph processor.
  *
- * @param edges requests and messages that were seen
- * @param waiting spans whose other half may still come
- * @param mostWaiting how many may wait
- * @param filtered spans left out by a filter policy
- * @param invalid edges left out since a label would not be UTF-8
- * @param nameless spans left out since their resource has no {@code service.name}
- * @param dropped spans that were given up early since too many were waiting
- * @param expiredClients spans of clients and producers without a server's
- * @param expiredServers spans of servers and consumers without a client's
+ * @param edges completed requests and messages
+ * @param waiting spans that wait for their other half
+ * @param mostWaiting the limit on waiting spans
+ * @param filtered spans excluded by a filter policy
+ * @param invalid edges skipped because a label is not UTF-8
+ * @param nameless spans skipped because their resource has no {@code service.name}
+ * @param dropped spans evicted early because too many were waiting
+ * @param expiredClients client and producer spans that expired unmatched
+ * @param expiredServers server and consumer spans that expired unmatched
  */
 public record EdgeCounts(
         long edges,
@@ -24,6 +24,6 @@ public record EdgeCounts(
         long expiredClients,
         long expiredServers) {
 
-    /** Nothing so far. */
+    /** All totals at zero. */
     public static final EdgeCounts NONE = new EdgeCounts(0, 0, 0, 0, 0, 0, 0, 0, 0);
 }

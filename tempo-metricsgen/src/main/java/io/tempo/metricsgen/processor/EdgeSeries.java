@@ -8,7 +8,7 @@ import io.tempo.metricsgen.registry.SeriesGroup;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The series of a service graph: who calls whom, how often, how long, and with what success. */
+/** The series of a service graph: rate, failures and latency of the calls between services. */
 final class EdgeSeries {
 
     private static final String PREFIX = "traces_service_graph_";
@@ -96,7 +96,7 @@ final class EdgeSeries {
         return count;
     }
 
-    /** An edge as it becomes known. Texts are those of the registry. */
+    /** An edge under construction. Texts are numbers in the registry's symbol table. */
     static final class Edge {
         int client;
         int server;

@@ -6,10 +6,11 @@ import io.tempo.metricsgen.registry.Registry;
 import java.util.Arrays;
 
 /**
- * Halves of edges that wait for the other half, in arrays, oldest first. The other half is found by
- * a trace and the id that the client's span has and the server's span names as its parent.
+ * Unmatched halves of edges, in arrays, oldest first. The key is the trace id and the id of the
+ * client span, which is the server span's parent id.
  *
- * <p>Its arrays grow with what waits, up to a limit and as far as the memory budget allows.
+ * <p>Its arrays grow with the number of entries, up to a limit and as far as the memory budget
+ * allows.
  */
 final class EdgeStore {
 
@@ -19,7 +20,7 @@ final class EdgeStore {
     /** Heap bytes of an entry in all arrays, without its dimensions. */
     private static final int ENTRY_BYTES = 94;
 
-    /** What an entry is. */
+    /** The kind of an entry. */
     enum Half {
         CLIENT,
         SERVER,
@@ -50,7 +51,7 @@ final class EdgeStore {
     private long[] spanId = new long[INITIAL];
     Half[] half = new Half[INITIAL];
 
-    /** When an entry is given up; unix milliseconds. */
+    /** When an entry expires; unix milliseconds. */
     long[] expiresMillis = new long[INITIAL];
 
     /** Text of the service's name. */
@@ -75,7 +76,7 @@ final class EdgeStore {
 
     /**
      * @param registry accounts for the memory
-     * @param most entries at a time
+     * @param most the limit on entries
      * @param dimensionCount values that an entry has in {@link #dimensions}
      */
     EdgeStore(Registry registry, int most, int dimensionCount) {
@@ -93,7 +94,7 @@ final class EdgeStore {
         return most;
     }
 
-    /** The entry that waits longest; -1 if there is none. */
+    /** The oldest entry; -1 if there is none. */
     int oldest() {
         return oldest;
     }
@@ -121,7 +122,7 @@ final class EdgeStore {
         return size < Math.min(most, next.length);
     }
 
-    /** Gives the memory back; the store is not used afterwards. */
+    /** Releases the memory; the store is not used afterwards. */
     void close() {
         registry.release((long) (next.length - INITIAL) * entryBytes);
     }

@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Which spans a processor looks at. A span that any {@code exclude} matches is left out; else one
- * that any {@code include_any} matches is taken; else all {@code include} must match, of which
- * there must be one if there is an {@code include_any}.
+ * Selects the spans that a processor counts. A span that matches any {@code exclude} is rejected.
+ * Otherwise it is accepted if it matches any {@code include_any}, or all {@code include}; if there
+ * is an {@code include_any}, an empty list of {@code include} accepts nothing.
  */
 final class FilterPolicies {
 
@@ -32,18 +32,18 @@ final class FilterPolicies {
     private final List<Condition[]> includeAny = new ArrayList<>();
     private final List<Condition[]> exclude = new ArrayList<>();
 
-    /** Something that holds for a span or does not. */
+    /** A predicate on spans. */
     private interface Condition {
         boolean holds(SpanFields span);
     }
 
-    /** Whether a text is what is wanted. */
+    /** A predicate on strings. */
     private interface TextTest {
         boolean test(byte[] bytes, int offset, int length);
     }
 
     /**
-     * @throws IllegalArgumentException naming what is wrong
+     * @throws IllegalArgumentException if a policy is invalid
      */
     FilterPolicies(List<FilterPolicyConfig> policies, AttributeKeys keys) {
         for (FilterPolicyConfig policy : policies) {
@@ -54,9 +54,9 @@ final class FilterPolicies {
     }
 
     /**
-     * The attributes that policies look at.
+     * The attributes that the policies read.
      *
-     * @throws IllegalArgumentException naming what is wrong with a policy
+     * @throws IllegalArgumentException if a policy is invalid
      */
     static List<String> attributes(List<FilterPolicyConfig> policies) {
         List<String> names = new ArrayList<>();
@@ -134,7 +134,7 @@ final class FilterPolicies {
         };
     }
 
-    /** Which constants an intrinsic may have. */
+    /** The valid constants of an intrinsic. */
     private static boolean[] constants(AttributeMatch match, boolean regex, List<String> names) {
         boolean[] wanted = new boolean[names.size()];
         String value = String.valueOf(match.value());
@@ -207,7 +207,7 @@ final class FilterPolicies {
         }
     }
 
-    /** Whether a pattern is found in a text. Answers for texts that come again are remembered. */
+    /** Whether a pattern is found in a text. Results are cached for repeated texts. */
     private static final class PatternTest implements TextTest {
 
         private static final int REMEMBERED = 1024;
@@ -242,7 +242,7 @@ final class FilterPolicies {
         }
     }
 
-    /** Whether the processor looks at a span. */
+    /** Whether the policies accept a span. */
     boolean pass(SpanFields span) {
         if (anyMatches(exclude, span)) {
             return false;

@@ -6,7 +6,10 @@ import io.tempo.core.otlp.SpanFields;
 import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.SeriesGroup;
 
-/** Tells which hosts send spans: one series for each, by the first attribute that names it. */
+/**
+ * The host-info processor: one series for each host that sends spans, identified by the first
+ * configured attribute that is present.
+ */
 final class HostInfo {
 
     private final Registry registry;
@@ -31,7 +34,7 @@ final class HostInfo {
         pairs[2] = registry.constant("host_source");
     }
 
-    /** Takes the resource of a span. */
+    /** Records the host of a span's resource. */
     void resource(SpanFields span) {
         for (int i = 0; i < keys.length; i++) {
             int host = values.of(span.resourceAttributes, keys[i]);
@@ -44,7 +47,7 @@ final class HostInfo {
         }
     }
 
-    /** Its series end. */
+    /** Ends its series. */
     void close() {
         registry.end(group);
     }

@@ -5,17 +5,17 @@ import io.tempo.metricsgen.series.ClassicNames;
 import java.util.Collection;
 
 /**
- * Names of labels that attributes have: an underscore for each character that a label's name cannot
- * have, and one before a digit at its start.
+ * Converts attribute keys to label names: invalid characters become underscores, and a leading
+ * digit gets an underscore before it.
  */
 final class LabelNames {
 
     private LabelNames() {}
 
     /**
-     * The name for an attribute that is a dimension.
+     * The label name of a dimension.
      *
-     * @param taken names that mean something else; two underscores tell the attribute from them
+     * @param taken reserved names; a colliding name gets two leading underscores
      */
     static String of(String attribute, Collection<String> taken) {
         String label = ClassicNames.label(attribute);
@@ -23,11 +23,11 @@ final class LabelNames {
     }
 
     /**
-     * Writes the name for an attribute.
+     * Writes the label name of an attribute.
      *
-     * @param utf8 has the attribute's name from {@code from} to {@code end}
-     * @param to has room for a byte more
-     * @return how long it is
+     * @param utf8 holds the attribute's key from {@code from} to {@code end}
+     * @param to must have room for one byte more than the key
+     * @return the length of the name
      */
     static int write(byte[] utf8, int from, int end, byte[] to) {
         int length = 0;

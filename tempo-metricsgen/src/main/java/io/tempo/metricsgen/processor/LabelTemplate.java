@@ -19,7 +19,7 @@ final class LabelTemplate {
     /** Texts of the names, each once, in the order of a series. */
     private final int[] names;
 
-    /** Which of the names a column has. */
+    /** The index into the names, for each column. */
     private final int[] places;
 
     private final int[] ofResource;
@@ -63,7 +63,9 @@ final class LabelTemplate {
         }
     }
 
-    /** The labels that have a value, as a registry takes them; {@link #length} counts. */
+    /**
+     * The labels that have a value, in the registry's layout; {@link #length} gives the used part.
+     */
     int[] pairs() {
         int at = 0;
         for (int i = 0; i < names.length; i++) {

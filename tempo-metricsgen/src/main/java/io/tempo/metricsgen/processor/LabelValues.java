@@ -9,7 +9,7 @@ import io.tempo.metricsgen.registry.Registry;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Attributes as values of labels. Strings and whole numbers cost no object. */
+/** Converts attributes to label values. Strings and integers are converted without allocation. */
 final class LabelValues {
 
     private static final int LONGEST_NUMBER = 20;
@@ -66,7 +66,7 @@ final class LabelValues {
         return registry.attributeLength(string.bytes(), string.offset(), string.length());
     }
 
-    /** Begins a text that is made of several. */
+    /** Starts a text that is joined from several values. */
     void beginJoin() {
         joinedLength = 0;
     }
@@ -104,7 +104,7 @@ final class LabelValues {
         joinedLength += end - at;
     }
 
-    /** Number of the text that was made; 0 if it is empty. */
+    /** The number of the joined text; 0 if it is empty. */
     int joined() {
         return registry.value(joined, 0, joinedLength);
     }

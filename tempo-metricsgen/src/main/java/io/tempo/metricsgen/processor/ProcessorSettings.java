@@ -16,10 +16,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What is made of the spans of a tenant. Equal settings give the same series.
+ * A tenant's processor settings. Equal settings give the same series.
  *
- * @param active names of the processors that are on, as they are configured
- * @param unknown names that are configured and mean nothing
+ * @param active names of the enabled processors, as configured
+ * @param unknown configured names that match no processor
  */
 public record ProcessorSettings(
         Set<String> active,
@@ -55,7 +55,7 @@ public record ProcessorSettings(
                     CONNECTION_INFO,
                     HOST_INFO);
 
-    /** What a tenant's limits say, and where they say nothing, the configuration. */
+    /** Resolves a tenant's limits, with the configuration as fallback. */
     public static ProcessorSettings of(
             MetricsGeneratorConfig config, Limits.MetricsGenerator limits) {
         Set<String> active = new TreeSet<>(limits.processors());
@@ -167,7 +167,7 @@ public record ProcessorSettings(
         return own.isEmpty() ? all : own;
     }
 
-    /** Without names that are empty, of which no label can be made. */
+    /** Drops empty names, which cannot become labels. */
     private static List<String> names(List<String> dimensions) {
         return dimensions.stream().filter(name -> !name.isEmpty()).toList();
     }
@@ -175,7 +175,7 @@ public record ProcessorSettings(
     /**
      * Checks the filter policies of a configuration.
      *
-     * @throws IllegalArgumentException naming the key, and what is wrong with it
+     * @throws IllegalArgumentException naming the invalid key
      */
     public static void check(Config config) {
         MetricsGeneratorConfig.Processor all = config.metricsGenerator().processor();
@@ -189,7 +189,7 @@ public record ProcessorSettings(
     /**
      * Checks the filter policies.
      *
-     * @throws IllegalArgumentException naming the key, and what is wrong with it
+     * @throws IllegalArgumentException naming the invalid key
      */
     public void check() {
         spanMetrics.ifPresent(s -> check("", SPANS, s.config().filterPolicies()));
@@ -204,7 +204,7 @@ public record ProcessorSettings(
         }
     }
 
-    /** Whether nothing is to be made. */
+    /** Whether no processor is enabled. */
     public boolean isEmpty() {
         return active.isEmpty();
     }

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The processors of a tenant that are on. Each span is read once for all of them.
+ * A tenant's enabled processors. Each span is read once for all of them.
  *
  * <p>Not thread-safe.
  */
@@ -18,7 +18,7 @@ public final class Processors implements AutoCloseable {
     private final Registry registry;
     private final AttributeKeys keys;
 
-    // Null if it is off.
+    // Null if disabled.
     private final SpanMetrics spanMetrics;
     private final ServiceGraphs serviceGraphs;
     private final HostInfo hostInfo;
@@ -28,8 +28,8 @@ public final class Processors implements AutoCloseable {
     private long outsideSlack;
 
     /**
-     * @param registry gets the series
-     * @throws IllegalArgumentException naming what is wrong with a filter policy
+     * @param registry receives the series
+     * @throws IllegalArgumentException if a filter policy is invalid
      */
     public Processors(Registry registry, ProcessorSettings settings) {
         this.registry = registry;
@@ -44,9 +44,9 @@ public final class Processors implements AutoCloseable {
     }
 
     /**
-     * Takes the spans of a request.
+     * Processes the spans of a request.
      *
-     * @param slack spans that ended so long before or after now are left out
+     * @param slack spans that ended further from now than this are skipped
      */
     public void add(SpanBatch batch, Duration slack) {
         long now = registry.nowMillis();
@@ -93,14 +93,14 @@ public final class Processors implements AutoCloseable {
         }
     }
 
-    /** Gives up waiting for what has not come in time. To be called every few seconds. */
+    /** Expires unmatched halves of edges. Call it every few seconds. */
     public void expire() {
         if (serviceGraphs != null) {
             serviceGraphs.expire();
         }
     }
 
-    /** What became of spans so far. */
+    /** The span totals so far. */
     public SpanCounts counts() {
         return new SpanCounts(
                 received,

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What is made of pairs of spans.
+ * Settings of the service graph processor.
  *
  * @param requests whether requests and failures are counted
  * @param latency whether there are histograms of their durations

@@ -12,15 +12,15 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Finds who calls whom: the span of a client or producer, and the span of a server or consumer that
- * names it as its parent. The first half waits for the other.
+ * The service graph processor. It pairs a client or producer span with the server or consumer span
+ * that names it as its parent. The first half waits for the other.
  *
- * <p>Some edges have one half only. A server's span without a parent was called by somebody outside
- * ({@code user}). A client's span that names a database is an edge to the database. A client's span
- * whose server does not come, but that names it in one of the peer attributes, is an edge to that
- * name.
+ * <p>Some edges have only one half. A server span without a parent was called from outside ({@code
+ * user}). A client span that names a database is an edge to that database. A client span that
+ * expires unmatched and has a peer attribute is an edge to that peer.
  *
- * <p>Cost per span of such a kind: two look-ups, one in what waits and one of the series.
+ * <p>Cost per span of these kinds: two lookups, one among the waiting halves and one among the
+ * series.
  */
 final class ServiceGraphs {
 
@@ -108,12 +108,12 @@ final class ServiceGraphs {
 
     // ---- spans ----
 
-    /** Spans are of another resource from now on. */
+    /** Switches to the resource of the following spans. */
     void resource(SpanFields span) {
         service = values.of(span.resourceAttributes, serviceName);
     }
 
-    /** Takes a span. */
+    /** Processes a span. */
     void span(SpanFields span) {
         int kind = span.kind;
         if (kind < SERVER || kind > CONSUMER) {
@@ -139,7 +139,7 @@ final class ServiceGraphs {
         }
     }
 
-    /** A span that the filter leaves out keeps its other half from looking unmatched. */
+    /** Records a filtered span, so that its other half is not reported as unmatched. */
     private void leaveOut(SpanFields span, boolean client) {
         long key = client ? span.id : span.parentId;
         if (key == 0) {
@@ -157,7 +157,7 @@ final class ServiceGraphs {
         }
     }
 
-    /** A server's span that nobody's span is the parent of. */
+    /** Handles a server span without a parent. */
     private void called(SpanFields span) {
         int caller = firstOf(span, peers);
         begin(span, multiplier.of(span));
@@ -226,7 +226,8 @@ final class ServiceGraphs {
         int other = store.find(span.traceIdHigh, span.traceIdLow, key);
         if (other < 0 || isSameSide(store.half[other], client)) {
             if (!store.makeRoom()) {
-                // Halves of an edge mostly come close together: the oldest has the least prospects.
+                // The halves of an edge usually arrive close together, so the oldest is the least
+                // likely to match.
                 giveUp(store.oldest(), true);
             }
             store(span, client, key);
@@ -240,7 +241,7 @@ final class ServiceGraphs {
         }
     }
 
-    /** A message may have several consumers: those that are there, and those that still come. */
+    /** A message may have several consumers, both waiting and still to arrive. */
     private void consumers(SpanFields span, long key) {
         int other = store.find(span.traceIdHigh, span.traceIdLow, key);
         while (other >= 0 && store.half[other] == Half.SERVER) {
@@ -253,7 +254,7 @@ final class ServiceGraphs {
         }
     }
 
-    /** What may still match once more must not keep others from waiting. */
+    /** An entry that has already matched must not take the place of an unmatched one. */
     private boolean isRoomForMatched() {
         return store.size() <= store.most() / 2;
     }
@@ -262,7 +263,7 @@ final class ServiceGraphs {
         return client ? half == Half.CLIENT || half == Half.MATCHED_CLIENT : half == Half.SERVER;
     }
 
-    /** Lets a span wait; -1 if too many do. */
+    /** Stores an unmatched span; -1 if the store is full. */
     private int store(SpanFields span, boolean client, long key) {
         int e = store.add(span.traceIdHigh, span.traceIdLow, key);
         if (e < 0) {
@@ -333,7 +334,7 @@ final class ServiceGraphs {
 
     // ---- time ----
 
-    /** Gives up halves that have waited long enough. */
+    /** Expires halves that have waited long enough. */
     void expire() {
         long now = registry.nowMillis();
         for (int e = store.oldest(); e >= 0 && store.expiresMillis[e] <= now; e = store.oldest()) {
@@ -342,9 +343,9 @@ final class ServiceGraphs {
     }
 
     /**
-     * Nothing waits any more for an entry's other half.
+     * Stops waiting for an entry's other half.
      *
-     * @param early whether it makes room for another
+     * @param early whether it is evicted to make room
      */
     private void giveUp(int e, boolean early) {
         boolean client = store.half[e] == Half.CLIENT;
@@ -366,7 +367,7 @@ final class ServiceGraphs {
         unmatched.add(store.service[e], client, store.traceIdHigh[e], store.traceIdLow[e]);
     }
 
-    /** A client's span whose server did not come, but that names it. */
+    /** Records the edge of an unmatched client span that names its peer. */
     private void calls(int e) {
         edge.client = store.service[e];
         edge.server = store.peer[e];
@@ -383,7 +384,7 @@ final class ServiceGraphs {
         end(store.seconds[e], store.seconds[e]);
     }
 
-    /** Its series end. */
+    /** Ends its series. */
     void close() {
         registry.end(series.group());
         store.close();
@@ -403,9 +404,9 @@ final class ServiceGraphs {
         }
     }
 
-    // ---- what is known ----
+    // ---- status ----
 
-    /** What has become of spans so far. */
+    /** The totals so far. */
     EdgeCounts counts() {
         return new EdgeCounts(
                 series.count(),

@@ -1,13 +1,13 @@
 package io.tempo.metricsgen.processor;
 
 /**
- * What became of the spans of a tenant since its processors began.
+ * A tenant's span totals since its processors were created.
  *
- * @param outsideSlack left out since they ended too long ago, or in the future
- * @param filtered left out of span metrics by a filter policy
- * @param invalid left out of span metrics since a label would not be UTF-8
- * @param sanitized counted under a name without ids, or to be counted so
- * @param edges what became of them in the service graph
+ * @param outsideSlack skipped because they ended too long ago, or in the future
+ * @param filtered excluded from span metrics by a filter policy
+ * @param invalid excluded from span metrics because a label is not UTF-8
+ * @param sanitized counted under a name without ids, or would be outside a dry run
+ * @param edges the totals of the service graph
  */
 public record SpanCounts(
         long received,
@@ -18,6 +18,6 @@ public record SpanCounts(
         long sanitized,
         EdgeCounts edges) {
 
-    /** Nothing so far. */
+    /** All totals at zero. */
     public static final SpanCounts NONE = new SpanCounts(0, 0, 0, 0, 0, 0, EdgeCounts.NONE);
 }

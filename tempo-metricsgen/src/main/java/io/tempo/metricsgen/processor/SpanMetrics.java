@@ -15,11 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Counts spans, their durations and their bytes by service, name, kind, status, and whatever else
- * is configured.
+ * Counts spans, their durations and their bytes by service, name, kind, status, and the configured
+ * dimensions.
  *
- * <p>Cost per span: a look-up of its name, one of its series, and the additions. What follows from
- * the resource is found once for all of its spans in a request.
+ * <p>Cost per span: a look-up of its name, one of its series, and the additions. Labels of the
+ * resource are computed once for all of its spans in a request.
  */
 final class SpanMetrics {
 
@@ -68,7 +68,7 @@ final class SpanMetrics {
     private final Sanitization sanitization;
     private final SpanNamePatterns patterns;
 
-    /** Texts of the span's name as it is counted, and without what varies. */
+    /** Texts of the span name as it is counted, and of its sanitized form. */
     private int name;
 
     private int pattern;
@@ -120,7 +120,7 @@ final class SpanMetrics {
     }
 
     private static List<String> labelNames(MetricsGeneratorConfig.SpanMetrics config) {
-        // Without the target's labels their names are free.
+        // Without target info, its label names are not reserved.
         List<String> taken = OWN_LABELS.subList(0, config.enableTargetInfo() ? INSTANCE + 1 : JOB);
         List<String> names = new ArrayList<>(OWN_LABELS);
         config.dimensions().forEach(name -> names.add(LabelNames.of(name, taken)));
@@ -135,7 +135,7 @@ final class SpanMetrics {
                 mapping.join().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Spans are of another resource from now on. */
+    /** Switches to the resource of the following spans. */
     void resource(SpanFields span) {
         targetTold = false;
         labels.beginResource();
@@ -154,7 +154,7 @@ final class SpanMetrics {
         }
     }
 
-    /** Takes a span. */
+    /** Processes a span. */
     void span(SpanFields span) {
         if (!filter.pass(span)) {
             filteredSpans++;
@@ -212,7 +212,7 @@ final class SpanMetrics {
         }
     }
 
-    /** Text of the values that there are; 0 if there is none. */
+    /** Text of the joined values; 0 if there are none. */
     private int joined(Mapping mapping, SpanFields span) {
         values.beginJoin();
         boolean any = false;
@@ -248,7 +248,7 @@ final class SpanMetrics {
         }
     }
 
-    /** Its series end. */
+    /** Ends its series. */
     void close() {
         registry.end(group);
         if (targetInfo != null) {

@@ -8,12 +8,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What is made of each span.
+ * Settings of the span metrics processor.
  *
  * @param calls whether spans are counted
  * @param latency whether there is a histogram of their durations
  * @param size whether their bytes are counted
- * @param sanitization what becomes of parts of span names that vary
+ * @param sanitization how variable parts of span names are handled
  * @param config labels and filters
  */
 public record SpanMetricsSettings(
@@ -27,7 +27,7 @@ public record SpanMetricsSettings(
     /** Whether spans whose names differ only in ids are counted together. */
     public enum Sanitization {
         OFF,
-        /** They are not, but it is told how many series there would be. */
+        /** Names stay as they are, but the resulting number of series is estimated. */
         DRY_RUN,
         ON
     }

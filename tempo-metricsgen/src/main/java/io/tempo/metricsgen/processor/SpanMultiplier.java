@@ -8,9 +8,10 @@ import io.tempo.core.otlp.KeyedAttributes;
 import io.tempo.core.otlp.SpanFields;
 
 /**
- * For how many spans one stands that was sampled: by the threshold in its trace state (<a
+ * The number of spans that a sampled span represents: from the threshold in its trace state (<a
  * href="https://opentelemetry.io/docs/specs/otel/trace/tracestate-probability-sampling/">OpenTelemetry's
- * probability sampling</a>), or else by an attribute that has the probability, or else for one.
+ * probability sampling</a>), otherwise from an attribute with the sampling probability, otherwise
+ * one.
  */
 final class SpanMultiplier {
 

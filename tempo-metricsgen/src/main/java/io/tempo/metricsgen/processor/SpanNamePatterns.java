@@ -15,23 +15,25 @@ import java.util.Set;
  * {@code GET /orders/<_>}. A part varies if it looks like an id, or if there have been more than
  * {@link #MOST_VALUES} others in its place.
  *
- * <p>Cost per span: a look into an array, unless the name is new.
+ * <p>Cost per span: an array lookup, unless the name is new.
  */
 final class SpanNamePatterns {
 
-    /** What stands for a part that varies. */
+    /** The placeholder for a variable part. */
     static final String VARIES = "<_>";
 
-    /** So many different parts may be in one place of otherwise equal names. */
+    /**
+     * The number of distinct values after which a part of otherwise equal names counts as variable.
+     */
     static final int MOST_VALUES = 100;
 
-    /** More names are not learned from. */
+    /** The limit on names that patterns are learned from. */
     private static final int MOST_NAMES = 10_000;
 
-    /** An id has so many digits, or nothing else. */
+    /** A part is an id if it has this many digits, or only digits. */
     private static final int DIGITS_OF_IDS = 3;
 
-    /** Shorter names say too little to tell what varies. */
+    /** Shorter names have too few parts to identify the variable one. */
     private static final int FEWEST_PARTS = 3;
 
     private static final String SEPARATORS = " /?&=,;()[]{}\"'";
@@ -45,7 +47,7 @@ final class SpanNamePatterns {
     /** Names that were learned from. */
     private final Set<String> names = new HashSet<>();
 
-    /** How many names have been the same but for one part, by what they have in common. */
+    /** The number of names that differ in only one part, keyed by their common parts. */
     private final Map<String, Integer> alike = new HashMap<>();
 
     SpanNamePatterns(SymbolTable texts) {
@@ -97,7 +99,7 @@ final class SpanNamePatterns {
         return values > MOST_VALUES;
     }
 
-    /** Parts and what separates them, in turn; joined they are the name. */
+    /** Splits a name into alternating parts and separators. */
     private static List<String> split(String name) {
         List<String> parts = new ArrayList<>();
         int from = 0;

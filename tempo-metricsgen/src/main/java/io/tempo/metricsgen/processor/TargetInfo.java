@@ -78,7 +78,7 @@ final class TargetInfo {
         instanceName = registry.constant("instance");
     }
 
-    /** Spans are of another resource from now on. */
+    /** Switches to the resource of the following spans. */
     void resource(SpanFields span) {
         job = values.of(span.resourceAttributes, serviceName);
         if (job != 0 && LabelValues.has(span.resourceAttributes, serviceNamespace)) {
@@ -101,7 +101,7 @@ final class TargetInfo {
         return instance;
     }
 
-    /** Adds the resource, unless it has no job and instance or nothing else to tell. */
+    /** Adds the resource, unless it has no job and instance or no other attributes. */
     void add(SpanFields span) {
         if (job == 0 && instance == 0) {
             return;
@@ -170,7 +170,7 @@ final class TargetInfo {
         length += 2;
     }
 
-    /** Its series end. */
+    /** Ends its series. */
     void close() {
         registry.end(group);
     }

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Spans that found no other half of their edge, by service: how many, and the trace of the last one
- * to look at. The services that come first have a place of their own.
+ * Counts unmatched spans by service, and keeps the last one's trace as an example. Only a limited
+ * number of services, the first ones seen, are counted separately.
  */
 final class UnmatchedSpans {
 

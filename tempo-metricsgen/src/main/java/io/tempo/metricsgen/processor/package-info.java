@@ -1,6 +1,6 @@
 /**
- * What is made of spans: {@link io.tempo.metricsgen.processor.Processors} reads each span of a
- * tenant once, and adds to the series of the tenant's {@link
+ * The processors that turn spans into metrics. {@link io.tempo.metricsgen.processor.Processors}
+ * reads each span of a tenant once, and adds to the series of the tenant's {@link
  * io.tempo.metricsgen.registry.Registry}. No span becomes an object. Not thread-safe.
  */
 package io.tempo.metricsgen.processor;

@@ -15,9 +15,9 @@ public final class CounterColumn extends MetricColumn {
     }
 
     /**
-     * Counts.
+     * Increments the counter.
      *
-     * @param set that {@link SeriesGroup#series} gave
+     * @param set a result of {@link SeriesGroup#series}
      * @param amount more than 0
      */
     public void add(int set, double amount) {

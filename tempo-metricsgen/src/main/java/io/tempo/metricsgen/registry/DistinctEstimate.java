@@ -3,7 +3,7 @@ package io.tempo.metricsgen.registry;
 import io.tempo.core.model.SeededHash;
 
 /**
- * About how many distinct hashes were added, within some percent, in 1 KB: HyperLogLog (P. Flajolet
+ * Estimates the number of distinct hashes, within a few percent, in 1 KB: HyperLogLog (P. Flajolet
  * and others, 2007) with 1024 registers.
  */
 final class DistinctEstimate {
@@ -16,8 +16,8 @@ final class DistinctEstimate {
     private byte[] registers;
 
     /**
-     * Adds what {@link SeededHash#mix} made of numbers. Numbers in a row are mixed to values at
-     * equal distances, which would share registers, so they are finished here.
+     * Adds a result of {@link SeededHash#mix}. That function maps consecutive numbers to
+     * equidistant values, which would share registers, so the hash is finalized here.
      */
     void add(long mixed) {
         long hash = SeededHash.finishLong(mixed);

@@ -1,9 +1,9 @@
 package io.tempo.metricsgen.registry;
 
 import io.tempo.core.model.TraceId;
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.SampleSink;
+import io.tempo.metricsgen.series.SeriesExemplar;
 
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A histogram for each label set of a group: classic buckets, native ones, or both. Of each range
- * between two bounds the trace that was observed last is kept as exemplar.
+ * A histogram for each label set of a group: classic buckets, native ones, or both. Each bucket
+ * keeps the last observed trace as its exemplar.
  *
  * <p>Cost of an observation with classic buckets: a comparison per bound, and three writes.
  */
@@ -36,7 +36,7 @@ public final class HistogramColumn extends MetricColumn {
     private final int countText;
     private final int bucketText;
 
-    /** A row for each label set: sum, count, then what each bucket has, not added up. */
+    /** A row for each label set: sum, count, then the non-cumulative count of each bucket. */
     private double[] rows = new double[0];
 
     /** A row for each label set, with one exemplar for each bucket. */
@@ -66,7 +66,7 @@ public final class HistogramColumn extends MetricColumn {
         bucketText = registry.constant(name + "_bucket");
     }
 
-    /** A bound as its label has it: in decimal notation without an exponent. */
+    /** Formats a bound for its label: decimal notation without an exponent. */
     static String boundText(double bound) {
         return BigDecimal.valueOf(bound).stripTrailingZeros().toPlainString();
     }
@@ -189,21 +189,21 @@ public final class HistogramColumn extends MetricColumn {
             }
         }
         if (settings.nativeBuckets().isPresent()) {
-            List<Exemplar> recent = new ArrayList<>();
+            List<SeriesExemplar> recent = new ArrayList<>();
             for (int b = 0; b < buckets; b++) {
                 Optional.ofNullable(exemplar(set, b, exemplarsAfter)).ifPresent(recent::add);
             }
-            recent.sort(Comparator.comparingLong(Exemplar::timeMillis));
+            recent.sort(Comparator.comparingLong(SeriesExemplar::timeMillis));
             sink.histogram(labels.of(nameText), nativeCounts[set].snapshot(), recent);
         }
     }
 
-    private Exemplar exemplar(int set, int bucket, long after) {
+    private SeriesExemplar exemplar(int set, int bucket, long after) {
         int at = (set * buckets + bucket) * EXEMPLAR_LONGS;
         long millis = exemplars[at + 3];
         return millis == 0 || millis <= after
                 ? null
-                : new Exemplar(
+                : new SeriesExemplar(
                         new TraceId(exemplars[at], exemplars[at + 1]),
                         Double.longBitsToDouble(exemplars[at + 2]),
                         millis);

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How histograms are made.
+ * Histogram settings.
  *
  * @param bounds upper bounds of the buckets, in any order; they are sorted, and duplicates and
- *     infinity are dropped. Without classic buckets they still tell for which ranges an exemplar is
- *     kept
+ *     infinity are dropped. Without classic buckets they still define the ranges that keep an
+ *     exemplar
  * @param classic whether there are series for these buckets
- * @param nativeBuckets how Prometheus' native histograms are made, if they are
+ * @param nativeBuckets settings of Prometheus' native histograms, if enabled
  */
 public record HistogramSettings(
         List<Double> bounds, boolean classic, Optional<NativeBuckets> nativeBuckets) {
@@ -21,12 +21,12 @@ public record HistogramSettings(
     }
 
     /**
-     * Buckets whose bounds grow by a factor.
+     * Exponential buckets.
      *
-     * @param factor the largest by which the bounds of a bucket may differ; more than 1
-     * @param most buckets of a series; 0 for no limit. With more, the series begins anew, or its
-     *     buckets get wider
-     * @param leastReset how long a series is kept at least before it begins anew
+     * @param factor the largest ratio between the bounds of a bucket; more than 1
+     * @param most the limit on buckets per series; 0 for no limit. Beyond it, the series is reset
+     *     or its buckets are widened
+     * @param leastReset the minimum time between resets of a series
      */
     public record NativeBuckets(double factor, int most, Duration leastReset) {}
 }

@@ -3,7 +3,7 @@ package io.tempo.metricsgen.registry;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.SampleSink;
 
-/** A gauge that is 1 for each label set of a group: what it says is in the labels. */
+/** A gauge that is 1 for each label set of a group: the labels carry the information. */
 public final class InfoColumn extends MetricColumn {
 
     InfoColumn(SeriesGroup group, String name, String help) {

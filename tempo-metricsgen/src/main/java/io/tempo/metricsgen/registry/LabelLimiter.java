@@ -13,7 +13,7 @@ import java.util.Map;
  */
 final class LabelLimiter {
 
-    /** What stands for values above the limit. */
+    /** The replacement for values above the limit. */
     static final String OVERFLOW = "__cardinality_overflow__";
 
     private final int overflow;
@@ -28,7 +28,7 @@ final class LabelLimiter {
 
     private int[] limited;
 
-    /** What is known of a label. */
+    /** The statistics of a label. */
     static final class OfLabel {
         private int values;
 
@@ -41,7 +41,7 @@ final class LabelLimiter {
             return replaced;
         }
 
-        /** How many values it would have without a limit, about. */
+        /** The estimated number of values without a limit. */
         long wanted() {
             return wanted.estimate();
         }
@@ -54,13 +54,13 @@ final class LabelLimiter {
         this.overflow = overflow;
     }
 
-    /** What is known of each label, by the text of its name. */
+    /** The statistics of each label, by the text of its name. */
     Map<Integer, OfLabel> labels() {
         return labels;
     }
 
     /**
-     * Replaces values that are too many.
+     * Replaces values above the limit.
      *
      * @return {@code pairs} if there are none, else another array that is valid until the next call
      */
@@ -81,7 +81,7 @@ final class LabelLimiter {
         return replaced ? limited : pairs;
     }
 
-    /** A label set has series from now on. */
+    /** Records the values of a new label set. */
     void add(int[] pairs, int from, int end) {
         for (int p = from; p < end; p += 2) {
             if (pairs[p + 1] != overflow && !contains(pairs[p], pairs[p + 1])) {

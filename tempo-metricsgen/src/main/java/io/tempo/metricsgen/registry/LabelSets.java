@@ -6,8 +6,8 @@ import java.util.Arrays;
 
 /**
  * Distinct sets of labels, numbered from 0 on without gaps. A set is pairs of numbers of texts,
- * name and value, in the order of a series. To look one up costs a hash over its values and mostly
- * one comparison.
+ * name and value, in the order of a series. A lookup costs a hash over its values and mostly one
+ * comparison.
  */
 final class LabelSets {
 
@@ -28,7 +28,7 @@ final class LabelSets {
         return count;
     }
 
-    /** The array that all sets lie in; not to be written to. */
+    /** The array that holds all sets. Callers must not modify it. */
     int[] pairs() {
         return pairs;
     }
@@ -79,7 +79,10 @@ final class LabelSets {
         return count++;
     }
 
-    /** Forgets all sets but these, ascending; each gets its place among them as number. */
+    /**
+     * Removes all sets except these, given in ascending order, and renumbers them by their
+     * position.
+     */
     void keep(int[] kept, int keptCount) {
         int end = 0;
         for (int i = 0; i < keptCount; i++) {
@@ -112,7 +115,7 @@ final class LabelSets {
         table[slot] = (long) hash << 32 | set + 1;
     }
 
-    /** Over the values, two at a time; sets of other names rarely have the same values. */
+    /** Hashes only the values, two at a time: sets with other names rarely have the same values. */
     static long longHash(int[] labels, int from, int end) {
         long h = (long) end - from;
         int p = from + 1;

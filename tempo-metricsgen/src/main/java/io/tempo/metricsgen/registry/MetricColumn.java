@@ -20,7 +20,7 @@ abstract sealed class MetricColumn permits CounterColumn, HistogramColumn, InfoC
     /** Text of {@link #name}. */
     final int nameText;
 
-    /** After so many collections everybody has seen that a counter began with zero. */
+    /** After this many collections, every receiver has seen a counter's initial zero. */
     private static final int KNOWN = 2;
 
     /** How many collections each label set has been in, up to {@link #KNOWN}. */
@@ -35,7 +35,7 @@ abstract sealed class MetricColumn permits CounterColumn, HistogramColumn, InfoC
         this.nameText = group.registry().constant(name);
     }
 
-    /** Prometheus' series for a label set. */
+    /** The number of Prometheus series per label set. */
     abstract int series();
 
     /** Heap bytes for a label set. */
@@ -50,7 +50,7 @@ abstract sealed class MetricColumn permits CounterColumn, HistogramColumn, InfoC
 
     abstract void clearValues(int from, int to);
 
-    /** Hands over what a counter had been before it began. */
+    /** Writes the initial zero of a counter. */
     abstract void writeZeros(SampleSink sink, SeriesLabels labels);
 
     /**
@@ -78,7 +78,7 @@ abstract sealed class MetricColumn permits CounterColumn, HistogramColumn, InfoC
         resize(capacity);
     }
 
-    /** Whether there are counters that no receiver knows yet. */
+    /** Whether any counter has not been collected yet. */
     final boolean hasNewCounters() {
         if (type == MetricType.GAUGE) {
             return false;
@@ -91,7 +91,7 @@ abstract sealed class MetricColumn permits CounterColumn, HistogramColumn, InfoC
         return false;
     }
 
-    /** Hands over what the new counters had been before they began. */
+    /** Writes the initial zeros of new counters. */
     final void zerosOfNewCounters(SampleSink sink, SeriesLabels labels) {
         boolean begun = false;
         for (int set = 0; set < group.setCount() && type != MetricType.GAUGE; set++) {
@@ -103,7 +103,10 @@ abstract sealed class MetricColumn permits CounterColumn, HistogramColumn, InfoC
         }
     }
 
-    /** Hands over all values, and the end of those series that have not been updated since. */
+    /**
+     * Writes all values, and stale markers for series that have not been updated since the given
+     * time.
+     */
     final void collect(SampleSink sink, SeriesLabels labels, int staleBefore, long exemplarsAfter) {
         boolean begun = false;
         for (int set = 0; set < group.setCount(); set++) {
@@ -127,7 +130,7 @@ abstract sealed class MetricColumn permits CounterColumn, HistogramColumn, InfoC
         }
     }
 
-    /** There is a collection that nobody takes. */
+    /** Counts a collection without a sink. */
     final void skipCollection() {
         for (int set = 0; set < group.setCount(); set++) {
             if (isPresent(set)) {
@@ -137,7 +140,7 @@ abstract sealed class MetricColumn permits CounterColumn, HistogramColumn, InfoC
     }
 
     /**
-     * Hands over the values of a label set without counting a collection.
+     * Writes the values of a label set without counting a collection.
      *
      * @param fromZero whether new counters are still zero
      */
@@ -150,7 +153,7 @@ abstract sealed class MetricColumn permits CounterColumn, HistogramColumn, InfoC
         }
     }
 
-    /** Hands over the end of all series that receivers know. */
+    /** Writes stale markers for all series that were collected. */
     final void end(SampleSink sink, SeriesLabels labels) {
         boolean begun = false;
         for (int set = 0; set < group.setCount(); set++) {

@@ -9,8 +9,8 @@ import java.util.Arrays;
  * href="https://prometheus.io/docs/specs/native_histograms/">Prometheus' native histograms</a> have
  * them. Only buckets with observations take memory.
  *
- * <p>With too many of them it begins anew if that is long enough ago, and otherwise joins each two
- * neighbours.
+ * <p>With too many buckets, the histogram is reset if the last reset is old enough; otherwise
+ * adjacent buckets are merged.
  */
 final class NativeCounts {
 
@@ -134,7 +134,7 @@ final class NativeCounts {
         size = kept;
     }
 
-    /** What was observed; parts of observations, which multipliers may give, are rounded. */
+    /** The current histogram. Fractional counts, which multipliers can produce, are rounded. */
     NativeHistogram snapshot() {
         long[] rounded = new long[size];
         long count = Math.round(zeros);
@@ -146,7 +146,7 @@ final class NativeCounts {
                 schema, ZERO, Math.round(zeros), count, sum, Arrays.copyOf(indexes, size), rounded);
     }
 
-    /** What was observed before anything was. */
+    /** The histogram before its first observation. */
     static NativeHistogram nothing(HistogramSettings.NativeBuckets settings) {
         return new NativeHistogram(
                 schema(settings.factor()), ZERO, 0, 0, 0, new int[0], new long[0]);

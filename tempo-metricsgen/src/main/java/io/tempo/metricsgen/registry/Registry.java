@@ -19,15 +19,14 @@ import java.util.stream.IntStream;
 /**
  * All series of one tenant.
  *
- * <p>{@link #collect} hands them over with up to five moments. What a group that is no longer used
- * had last, and then its end, and the zeros with which new counters begin belong right after the
- * last collection: nothing was there at that time. Without the zero, {@code rate()} would miss what
- * a counter has in its first sample; with this order, a series may end and begin again between two
- * collections.
+ * <p>{@link #collect} writes them with up to five timestamps. The final values of a retired group,
+ * its stale markers, and the initial zeros of new counters are placed right after the previous
+ * collection, where no other samples exist. Without the zero, {@code rate()} would miss a counter's
+ * first sample. With this order, a series may end and start again between two collections.
  */
 public final class Registry implements AutoCloseable {
 
-    /** How often what is wanted without limits is counted anew. */
+    /** How often the demand estimates are restarted. */
     private static final long ESTIMATE_MILLIS = 5 * 60_000;
 
     /** Growth of the symbol table, in bytes, that is too small to look for unused texts. */
@@ -44,7 +43,7 @@ public final class Registry implements AutoCloseable {
      */
     private static final int SINGLE_TENANT_RATIO = 7;
 
-    /** Label sets that {@link Scan#advance} hands over. */
+    /** Label sets per call of {@link Scan#advance}. */
     private static final int SETS_PER_STEP = 64;
 
     private final SymbolTable texts = new SymbolTable();
@@ -66,7 +65,7 @@ public final class Registry implements AutoCloseable {
     private final DistinctEstimate wanted = new DistinctEstimate();
     private final DistinctEstimate wouldBe = new DistinctEstimate();
 
-    /** The estimate of the minutes before. */
+    /** The estimate of the previous period. */
     private long wouldBeBefore;
 
     private final long startMillis;
@@ -74,15 +73,15 @@ public final class Registry implements AutoCloseable {
     private long nowMillis;
     private int nowSeconds;
 
-    /** Of the last samples that were handed over. */
+    /** The timestamp of the last collected samples. */
     private long lastMoment;
 
     private long estimatedMillis;
 
-    /** Texts are looked through when they take more than this. */
+    /** Unused texts are freed when the symbol table exceeds this size. */
     private long textBytesToTidy;
 
-    /** What the budget was asked for. */
+    /** Bytes reserved from the budget. */
     private long memoryTaken;
 
     private long textBytesTaken;
@@ -143,7 +142,7 @@ public final class Registry implements AutoCloseable {
         return texts;
     }
 
-    /** The number of a text that never loses it. */
+    /** Interns a text permanently, and returns its number. */
     public int constant(String text) {
         int number = texts.intern(text);
         constants.set(number);
@@ -247,7 +246,7 @@ public final class Registry implements AutoCloseable {
         return group;
     }
 
-    /** Nothing is added to a group any more; its series end with the next collection. */
+    /** Retires a group: its series end with the next collection. */
     public void end(SeriesGroup group) {
         groups.remove(group);
         ended.add(group);
@@ -257,7 +256,7 @@ public final class Registry implements AutoCloseable {
 
     // ---- limits ----
 
-    /** Limits from now on; what there is stays. */
+    /** Sets the limits. Existing series are kept. */
     public void limits(RegistryLimits now) {
         boolean count = now.valuesPerLabel() > 0 && limits.valuesPerLabel() == 0;
         limits = now;
@@ -266,7 +265,7 @@ public final class Registry implements AutoCloseable {
         }
     }
 
-    /** Limits that hold now. */
+    /** The current limits. */
     public RegistryLimits limits() {
         return limits;
     }
@@ -309,7 +308,7 @@ public final class Registry implements AutoCloseable {
         return true;
     }
 
-    /** Gives back memory from {@link #tryReserve}. */
+    /** Releases memory from {@link #tryReserve}. */
     public void release(long bytes) {
         reservedBytes -= bytes;
         charge(memoryTaken - bytes);
@@ -357,7 +356,7 @@ public final class Registry implements AutoCloseable {
         return true;
     }
 
-    /** A label set has been added. */
+    /** Accounts for a new label set. */
     void added(int series) {
         activeSeries += series;
         seriesAdded += series;
@@ -423,7 +422,7 @@ public final class Registry implements AutoCloseable {
 
     // ---- time ----
 
-    /** It is so late now, unix milliseconds; time never goes back here. */
+    /** Advances the clock, in unix milliseconds. It never goes back. */
     public void now(long millis) {
         if (millis > nowMillis) {
             nowMillis = millis;
@@ -440,9 +439,9 @@ public final class Registry implements AutoCloseable {
         return nowSeconds;
     }
 
-    // ---- what leaves the registry ----
+    // ---- collection ----
 
-    /** Hands over all series, and forgets those that have ended. */
+    /** Writes all series to a sink, and removes those that have ended. */
     public void collect(SampleSink sink) {
         long moment = lastMoment + 1;
         if (!ended.isEmpty()) {
@@ -464,7 +463,7 @@ public final class Registry implements AutoCloseable {
         lastMoment = now;
     }
 
-    /** Gives the next moment. */
+    /** Returns the next timestamp. */
     private long zerosOfNewCounters(List<SeriesGroup> of, SampleSink sink, long moment) {
         if (of.stream().noneMatch(SeriesGroup::hasNewCounters)) {
             return moment;
@@ -475,7 +474,7 @@ public final class Registry implements AutoCloseable {
         return moment + 1;
     }
 
-    /** In place of {@link #collect} where nobody takes the series. */
+    /** Replaces {@link #collect} when there is no sink. */
     public void skipCollection() {
         groups.forEach(SeriesGroup::skipCollection);
         forget(staleBefore());
@@ -483,7 +482,7 @@ public final class Registry implements AutoCloseable {
     }
 
     /**
-     * Begins to hand over the current series, without an effect on the next collection.
+     * Starts a scan of the current series, without an effect on the next collection.
      *
      * @param fromZero whether new counters are zero until the second collection. A scraper that
      *     computes rates would otherwise miss a counter's first increase
@@ -497,7 +496,7 @@ public final class Registry implements AutoCloseable {
 
     /**
      * A position in the registry's series. The registry may change between two steps: each series
-     * that exists throughout is handed over exactly once.
+     * that exists throughout is written exactly once.
      */
     public final class Scan implements AutoCloseable {
 
@@ -513,7 +512,7 @@ public final class Registry implements AutoCloseable {
             groups.forEach(group -> columns.addAll(group.columns()));
         }
 
-        /** Hands over a few label sets of one metric; false after the last. */
+        /** Writes a few label sets of one metric; false after the last. */
         public boolean advance() {
             MetricColumn column = columns.peek();
             if (column == null) {
@@ -553,7 +552,9 @@ public final class Registry implements AutoCloseable {
         }
     }
 
-    /** A series ends when its last value has been collected, however soon it is to end. */
+    /**
+     * A series ends only after its last value has been collected, however short the stale duration.
+     */
     private int staleBefore() {
         long last = Math.min(nowMillis - settings.staleMillis(), lastMoment);
         return (int) ((last - startMillis) / 1000);
@@ -594,9 +595,9 @@ public final class Registry implements AutoCloseable {
         }
     }
 
-    // ---- what is known ----
+    // ---- status ----
 
-    /** Whether there is no series, and no end of one is left to hand over. */
+    /** Whether there are no series and no pending stale markers. */
     public boolean isEmpty() {
         return ended.isEmpty() && groups.stream().allMatch(group -> group.setCount() == 0);
     }
@@ -606,7 +607,7 @@ public final class Registry implements AutoCloseable {
         return memoryLimited > 0;
     }
 
-    /** What has happened so far. */
+    /** The totals so far. */
     public RegistryCounts counts() {
         boolean limited = seriesLimited + entitiesLimited + memoryLimited > 0;
         long entitiesWanted = limited ? Math.max(entities, wanted.estimate()) : entities;
@@ -633,7 +634,7 @@ public final class Registry implements AutoCloseable {
         return series;
     }
 
-    /** Notes a label set that another setting would give; it gets no series. */
+    /** Counts a label set for the dry-run estimate, without creating series. */
     public void wouldBe(int[] pairs, int length) {
         wouldBe.add(LabelSets.longHash(pairs, 0, length));
     }
@@ -642,7 +643,7 @@ public final class Registry implements AutoCloseable {
         return Math.max(wouldBeBefore, wouldBe.estimate());
     }
 
-    /** What is known of each label while their values are limited, by its name. */
+    /** The statistics of each label by name, while label values are limited. */
     public Map<String, LabelCounts> labelCounts() {
         Map<String, LabelCounts> counts = new TreeMap<>();
         labelLimiter
@@ -659,11 +660,11 @@ public final class Registry implements AutoCloseable {
      * Values of a label.
      *
      * @param limited how many times one was replaced
-     * @param wanted how many distinct ones there would be without a limit, about
+     * @param wanted the estimated number of distinct values without a limit
      */
     public record LabelCounts(long limited, long wanted) {}
 
-    /** Gives the memory back. */
+    /** Releases the memory. */
     @Override
     public void close() {
         charge(0);

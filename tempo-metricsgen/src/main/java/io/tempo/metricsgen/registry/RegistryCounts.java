@@ -1,18 +1,17 @@
 package io.tempo.metricsgen.registry;
 
 /**
- * What has happened to the series of a tenant since its registry was made. An immutable picture.
+ * An immutable snapshot of a registry's totals.
  *
- * @param activeSeries there are now
- * @param entities label sets that there are now
- * @param seriesLimited times that something went to an overflow series since there were too many
- *     series
- * @param entitiesLimited the same for too many label sets
- * @param memoryLimited the same since the memory for series was used up
- * @param seriesWanted how many series there would be without limits, about
- * @param entitiesWanted how many label sets there would be without limits, about
- * @param seriesWouldBe how many series there would be with the label sets that {@link
- *     Registry#wouldBe} was told of, about; 0 if there were none
+ * @param activeSeries the current number of series
+ * @param entities the current number of label sets
+ * @param seriesLimited updates that went to an overflow series because of the series limit
+ * @param entitiesLimited the same because of the limit on label sets
+ * @param memoryLimited the same because the memory for series was used up
+ * @param seriesWanted the estimated number of series without limits
+ * @param entitiesWanted the estimated number of label sets without limits
+ * @param seriesWouldBe the estimated number of series with the label sets given to {@link
+ *     Registry#wouldBe}; 0 if there were none
  */
 public record RegistryCounts(
         long activeSeries,

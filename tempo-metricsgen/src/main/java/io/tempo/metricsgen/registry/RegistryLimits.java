@@ -1,7 +1,7 @@
 package io.tempo.metricsgen.registry;
 
 /**
- * What the series of a tenant may take; 0 each for no limit.
+ * Limits on a tenant's series; 0 each for no limit.
  *
  * @param activeSeries Prometheus' series: a histogram has one for each bucket, and two more
  * @param entities distinct label sets

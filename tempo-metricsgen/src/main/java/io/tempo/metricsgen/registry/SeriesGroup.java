@@ -11,11 +11,11 @@ import java.util.Map;
  * Metrics that have the same label sets: {@link #series} gives the number of a label set, to which
  * the group's counters and histograms add. Numbers are valid until the next collection.
  *
- * <p>What is over a limit goes to one label set of the group, {@code metric_overflow="true"}.
+ * <p>Updates beyond a limit go to one label set of the group, {@code metric_overflow="true"}.
  */
 public final class SeriesGroup {
 
-    /** What {@link #series} gives for labels that are not UTF-8. */
+    /** The result of {@link #series} for labels that are not UTF-8. */
     public static final int INVALID = -1;
 
     private static final int NONE = -1;
@@ -28,7 +28,7 @@ public final class SeriesGroup {
     private final LabelSets sets = new LabelSets();
     private final List<MetricColumn> columns = new ArrayList<>();
 
-    /** When something was last added to a label set; seconds of the registry's time. */
+    /** When each label set was last updated, in seconds of the registry's clock. */
     private int[] updated = new int[0];
 
     private int overflow = NONE;
@@ -44,7 +44,7 @@ public final class SeriesGroup {
         return add(new CounterColumn(this, name, help, false));
     }
 
-    /** The same, but it has a series only where something was counted. */
+    /** Adds a counter that has a series only for label sets that were counted. */
     public CounterColumn optionalCounter(String name, String help) {
         return add(new CounterColumn(this, name, help, true));
     }
@@ -54,7 +54,7 @@ public final class SeriesGroup {
         return add(new HistogramColumn(this, name, help, false, settings));
     }
 
-    /** The same, but it has series only where something was observed. */
+    /** Adds a histogram that has series only for label sets with observations. */
     public HistogramColumn optionalHistogram(String name, String help, HistogramSettings settings) {
         return add(new HistogramColumn(this, name, help, true, settings));
     }
@@ -89,12 +89,12 @@ public final class SeriesGroup {
         return set;
     }
 
-    /** The same for a label set whose number is still valid. */
+    /** Marks a label set as updated, given its still valid number. */
     public void touch(int set) {
         updated[set] = registry.nowSeconds();
     }
 
-    /** Another number each time that the numbers of label sets have changed. */
+    /** Changes whenever the label sets are renumbered. */
     public int generation() {
         return generation;
     }
@@ -161,9 +161,9 @@ public final class SeriesGroup {
     }
 
     /**
-     * An optional metric begins for a label set.
+     * Starts an optional metric for a label set.
      *
-     * @return the label set to add to: if there are too many series, the one for what is too much
+     * @return the label set to add to: the overflow set if there are too many series
      */
     int begin(MetricColumn column, int set) {
         if (set == overflow || registry.admitMore(column.series())) {
@@ -200,7 +200,7 @@ public final class SeriesGroup {
         return updated[set] < staleBefore;
     }
 
-    /** Prometheus' series that there are. */
+    /** The current number of Prometheus series. */
     int seriesCount() {
         int series = baseSeries() * sets.count();
         for (MetricColumn column : columns) {
@@ -222,7 +222,7 @@ public final class SeriesGroup {
         }
     }
 
-    /** Heap bytes that the label sets have been counted with. */
+    /** Heap bytes accounted for the label sets. */
     long bytes() {
         long bytes = 0;
         for (MetricColumn column : columns) {
@@ -255,7 +255,7 @@ public final class SeriesGroup {
         columns.forEach(column -> column.end(sink, labels));
     }
 
-    /** Forgets label sets that have not been updated since. */
+    /** Removes label sets that have not been updated since the given time. */
     boolean removeStale(int staleBefore) {
         int count = sets.count();
         int[] kept = new int[count];

@@ -6,12 +6,12 @@ import io.tempo.metricsgen.series.SymbolTable;
 import java.util.Arrays;
 
 /**
- * Puts the labels of series together: those that all series have, those of a label set, {@code
- * __name__} and, for a bucket, {@code le}. A label set has none of the common names ({@link
+ * Merges the labels of a series: the common labels, those of a label set, {@code __name__} and, for
+ * a bucket, {@code le}. A label set has none of the common names ({@link
  * Registry#withoutReservedLabels}), and the metric's own labels win over both.
  *
- * <p>What it gives is valid until the next label set: the series of a histogram differ in two
- * numbers only, which are replaced in place.
+ * <p>A result is valid until the next label set: the series of a histogram differ in two numbers
+ * only, which are replaced in place.
  */
 final class SeriesLabels {
 
@@ -19,10 +19,13 @@ final class SeriesLabels {
     private final int name;
     private final int le;
 
-    /** Those of all series, sorted by name. */
+    /** The common labels, sorted by name. */
     private int[] common;
 
-    /** The arrays that were handed out, by their length, which is even; odd: those with a bound. */
+    /**
+     * Reused result arrays, indexed by their length, which is even. Odd indexes hold those with a
+     * bucket bound.
+     */
     private Labels[] reused = new Labels[32];
 
     private int[] merged = new int[32];
@@ -44,7 +47,7 @@ final class SeriesLabels {
         this.common = common;
     }
 
-    /** From now on about this label set. */
+    /** Switches to a label set. */
     void begin(LabelSets sets, int set) {
         int[] pairs = sets.pairs();
         int s = sets.start(set);

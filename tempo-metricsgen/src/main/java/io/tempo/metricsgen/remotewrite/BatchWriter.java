@@ -1,22 +1,22 @@
 package io.tempo.metricsgen.remotewrite;
 
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.NativeHistogram;
 import io.tempo.metricsgen.series.SampleSink;
+import io.tempo.metricsgen.series.SeriesExemplar;
 
 import java.util.List;
 import java.util.function.Supplier;
 
 /**
  * Puts a tenant's series into requests for one receiver. A request is complete when it has the
- * configured number of samples, when it is large, or at the end of the moment; nothing waits for
- * the next one.
+ * configured number of samples, when it is large, or at the end of a timestamp; samples are never
+ * held for the next one.
  */
 final class BatchWriter implements SampleSink {
 
-    /** What a request has before compression; the last series may exceed it. */
+    /** The uncompressed size of a request; the last series may exceed it. */
     private static final int ENOUGH_BYTES = 1 << 20;
 
     private final RequestFormat format;
@@ -26,17 +26,17 @@ final class BatchWriter implements SampleSink {
     private final RelabelledSeries relabelled;
 
     private final Supplier<String> traceIdLabel;
-    private final Delivery delivery;
+    private final QueueSender delivery;
     private long timeMillis;
 
-    /** Null between moments, as its memory is not needed then. */
+    /** Null between collections, to free its memory. */
     private WriteRequest request;
 
     /**
-     * @param traceIdLabel the name that exemplars have for the trace's id; asked for each moment
+     * @param traceIdLabel the exemplars' label for the trace id; read again for each timestamp
      */
-    BatchWriter(Delivery delivery, Supplier<String> traceIdLabel) {
-        Receiver receiver = delivery.receiver();
+    BatchWriter(QueueSender delivery, Supplier<String> traceIdLabel) {
+        WriteEndpoint receiver = delivery.receiver();
         this.delivery = delivery;
         this.traceIdLabel = traceIdLabel;
         format = RequestFormat.of(receiver.config().protobufMessage());
@@ -62,7 +62,7 @@ final class BatchWriter implements SampleSink {
     }
 
     @Override
-    public void sample(Labels labels, double value, Exemplar exemplar) {
+    public void sample(Labels labels, double value, SeriesExemplar exemplar) {
         add(labels, Double.doubleToRawLongBits(value), exemplar);
     }
 
@@ -71,7 +71,7 @@ final class BatchWriter implements SampleSink {
         add(labels, WriteRequest.STALE, null);
     }
 
-    private void add(Labels labels, long valueBits, Exemplar exemplar) {
+    private void add(Labels labels, long valueBits, SeriesExemplar exemplar) {
         Labels sent = relabelled(labels);
         if (sent != null) {
             request.sample(sent, valueBits, timeMillis, exemplar);
@@ -80,7 +80,8 @@ final class BatchWriter implements SampleSink {
     }
 
     @Override
-    public void histogram(Labels labels, NativeHistogram histogram, List<Exemplar> exemplars) {
+    public void histogram(
+            Labels labels, NativeHistogram histogram, List<SeriesExemplar> exemplars) {
         Labels sent = relabelled(labels);
         if (sent != null) {
             request.histogram(sent, histogram, timeMillis, exemplars);

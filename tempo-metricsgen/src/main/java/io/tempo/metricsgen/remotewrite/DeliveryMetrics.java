@@ -11,8 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
 /**
- * What is measured of a tenant's series on their way to a receiver, under the names that Prometheus
- * has for its own remote write, and the reference with it.
+ * Remote write metrics of one tenant and receiver, under the names that Prometheus and Tempo use.
  */
 final class DeliveryMetrics {
 
@@ -26,7 +25,7 @@ final class DeliveryMetrics {
     private final Counter bytes;
     private final Timer duration;
 
-    /** Of the newest samples that were collected, and that were sent; unix seconds. */
+    /** Timestamps of the newest collected and the newest sent samples; unix seconds. */
     private volatile double highestCollected;
 
     private volatile double highestSent;
@@ -41,7 +40,7 @@ final class DeliveryMetrics {
         }
     }
 
-    DeliveryMetrics(MeterRegistry registry, TenantId tenant, Receiver receiver) {
+    DeliveryMetrics(MeterRegistry registry, TenantId tenant, WriteEndpoint receiver) {
         this.registry = registry;
         tags =
                 Tags.of(
@@ -76,19 +75,19 @@ final class DeliveryMetrics {
         Gauge.builder(PREFIX + name, source, value).tags(tags).register(registry);
     }
 
-    /** Begins to measure what waits. */
+    /** Registers the gauges of the queue. */
     void watch(DiskQueue queue) {
         gauge("samples_pending", queue, q -> q.counts().samples());
         gauge("histograms_pending", queue, q -> q.counts().histograms());
         gauge("exemplars_pending", queue, q -> q.counts().exemplars());
     }
 
-    /** Samples of this time are on their way. */
+    /** Records the timestamp of queued samples. */
     void collected(long timeMillis) {
         highestCollected = timeMillis / 1000.0;
     }
 
-    /** The receiver has stored a request. */
+    /** Counts samples that the receiver accepted. */
     void sent(QueuedRequest request, long nanos) {
         sent.add(request.counts());
         bytes.increment(request.bodyLength());
@@ -96,18 +95,18 @@ final class DeliveryMetrics {
         highestSent = Math.max(highestSent, request.timeMillis() / 1000.0);
     }
 
-    /** The receiver will never take them. */
+    /** Counts samples that the receiver rejected permanently. */
     void failed(SampleCounts counts) {
         failed.add(counts);
     }
 
-    /** They will be sent again. */
+    /** Counts samples that will be retried. */
     void retried(SampleCounts counts) {
         retried.add(counts);
     }
 
     /**
-     * They are lost before they were sent.
+     * Counts samples that were dropped unsent.
      *
      * @param reason {@code queue_full}, {@code queue_failed} or {@code too_old}
      */

@@ -16,15 +16,14 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * Requests that wait to be sent to one receiver for one tenant, on disk alone. What is in it
- * survives the end of the process, however it ends; a power cut may take what was added in the last
- * seconds. Thread-safe.
+ * The on-disk queue of requests for one tenant and receiver. It survives any exit of the process; a
+ * power cut may lose the last few seconds. Thread-safe.
  */
 final class DiskQueue {
 
     private static final Logger log = LoggerFactory.getLogger(DiskQueue.class);
 
-    /** Why samples are dropped: others needed the room. */
+    /** The reason for samples that were dropped to make room. */
     static final String FULL = "queue_full";
 
     private static final String DAMAGED = "queue_damaged";
@@ -33,7 +32,7 @@ final class DiskQueue {
     private final QueueSpace space;
     private final BiConsumer<SampleCounts, String> dropped;
 
-    /** Oldest first. All but the last have requests that wait. */
+    /** Oldest first. All but the last have pending requests. */
     private final Deque<QueueSegment> segments = new ArrayDeque<>();
 
     private long nextNumber;
@@ -46,11 +45,11 @@ final class DiskQueue {
     }
 
     /**
-     * Opens a queue, with what an earlier process has left there.
+     * Opens a queue, including the files of an earlier process.
      *
-     * @param directory only for it; made when it is needed
-     * @param dropped told what leaves the queue without being sent, and why; called with the
-     *     queue's lock
+     * @param directory used by this queue alone; created on demand
+     * @param dropped notified of samples that are dropped unsent, and why; called with the queue's
+     *     lock held
      * @throws IOException naming the file that cannot be read
      */
     static DiskQueue open(
@@ -63,7 +62,8 @@ final class DiskQueue {
                     new QueueSegment(directory, QueueSegment.number(file).orElseThrow());
             if (!segment.recover()) {
                 log.warn(
-                        "{} is damaged behind offset {}: samples that waited there are lost",
+                        "Remote write queue file {} is damaged after offset {}; its remaining"
+                                + " samples are lost",
                         file,
                         segment.end());
             }
@@ -120,8 +120,9 @@ final class DiskQueue {
     }
 
     /**
-     * Takes the first requests that wait, all of the same moment; none if there are none. They stay
-     * in the queue, and are found there after a restart, until they are {@link #done}.
+     * Takes the first requests that are pending, all with the same timestamp; none if there are
+     * none. They stay in the queue, and are found there after a restart, until they are {@link
+     * #done}.
      */
     synchronized List<QueuedRequest> take(int most) {
         for (QueueSegment segment : List.copyOf(segments)) {
@@ -131,7 +132,9 @@ final class DiskQueue {
                     return taken;
                 }
             } catch (IOException e) {
-                log.warn("samples that waited are lost: {}", FileFailure.describe(e));
+                log.warn(
+                        "Cannot read the remote write queue, dropping queued samples: {}",
+                        FileFailure.describe(e));
                 drop(segment, DAMAGED);
             }
         }
@@ -152,14 +155,16 @@ final class DiskQueue {
         try {
             return Optional.of(segment.get().body(request));
         } catch (IOException e) {
-            log.warn("samples that waited are lost: {}", FileFailure.describe(e));
+            log.warn(
+                    "Cannot read the remote write queue, dropping queued samples: {}",
+                    FileFailure.describe(e));
             dropped.accept(request.counts(), DAMAGED);
             done(request);
             return Optional.empty();
         }
     }
 
-    /** A request leaves the queue. */
+    /** Removes a request from the queue. */
     synchronized void done(QueuedRequest request) {
         segment(request)
                 .ifPresent(
@@ -168,7 +173,8 @@ final class DiskQueue {
                                 segment.done(request);
                             } catch (IOException e) {
                                 log.warn(
-                                        "samples may be sent again after a restart: {}",
+                                        "Cannot update the remote write queue; samples may be sent"
+                                                + " again after a restart: {}",
                                         FileFailure.describe(e));
                             }
                             removeIfDone(segment);
@@ -181,7 +187,7 @@ final class DiskQueue {
                 .findFirst();
     }
 
-    /** Gives up the oldest file with all that waits there. */
+    /** Drops the oldest file with its pending requests. */
     synchronized void dropOldest() {
         if (!segments.isEmpty()) {
             drop(segments.getFirst(), FULL);
@@ -206,7 +212,7 @@ final class DiskQueue {
         try {
             segment.delete();
         } catch (IOException e) {
-            log.warn("a file that is not needed stays: {}", FileFailure.describe(e));
+            log.warn("Cannot delete a file of the remote write queue: {}", FileFailure.describe(e));
         }
     }
 
@@ -214,17 +220,19 @@ final class DiskQueue {
         oldestMillis = segments.isEmpty() ? Long.MAX_VALUE : segments.getFirst().firstMillis();
     }
 
-    /** Time of the oldest samples, about; {@link Long#MAX_VALUE} if there are none. */
+    /**
+     * The approximate timestamp of the oldest samples; {@link Long#MAX_VALUE} if there are none.
+     */
     long oldestMillis() {
         return oldestMillis;
     }
 
-    /** How many requests wait. */
+    /** The number of pending requests. */
     synchronized int requests() {
         return segments.stream().mapToInt(QueueSegment::waitingRequests).sum();
     }
 
-    /** What waits. */
+    /** The number of pending samples. */
     synchronized SampleCounts counts() {
         return segments.stream()
                 .map(QueueSegment::waitingCounts)

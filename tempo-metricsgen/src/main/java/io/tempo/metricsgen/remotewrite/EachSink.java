@@ -1,14 +1,14 @@
 package io.tempo.metricsgen.remotewrite;
 
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.NativeHistogram;
 import io.tempo.metricsgen.series.SampleSink;
+import io.tempo.metricsgen.series.SeriesExemplar;
 
 import java.util.List;
 
-/** Hands series to several sinks. */
+/** Writes series to several sinks. */
 record EachSink(List<? extends SampleSink> sinks) implements SampleSink {
 
     @Override
@@ -22,12 +22,13 @@ record EachSink(List<? extends SampleSink> sinks) implements SampleSink {
     }
 
     @Override
-    public void sample(Labels labels, double value, Exemplar exemplar) {
+    public void sample(Labels labels, double value, SeriesExemplar exemplar) {
         sinks.forEach(sink -> sink.sample(labels, value, exemplar));
     }
 
     @Override
-    public void histogram(Labels labels, NativeHistogram histogram, List<Exemplar> exemplars) {
+    public void histogram(
+            Labels labels, NativeHistogram histogram, List<SeriesExemplar> exemplars) {
         sinks.forEach(sink -> sink.histogram(labels, histogram, exemplars));
     }
 

@@ -33,7 +33,9 @@ record ForwardProxy(ReceiverUrl url, boolean socks) {
         if (config.proxyFromEnvironment()) {
             if (!text.isEmpty() || !exceptions.isEmpty()) {
                 throw new IOException(
-                        key + ": proxy_from_environment excludes proxy_url and no_proxy");
+                        key
+                                + ": proxy_from_environment cannot be combined with proxy_url or"
+                                + " no_proxy");
             }
             source = target.isTls() ? "HTTPS_PROXY" : "HTTP_PROXY";
             text = variable(environment, source);

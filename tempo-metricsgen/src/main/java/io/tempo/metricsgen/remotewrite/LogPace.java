@@ -3,7 +3,7 @@ package io.tempo.metricsgen.remotewrite;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Keeps what happens with each request from filling the log. Thread-safe. */
+/** Limits the rate of log lines that could occur with every request. Thread-safe. */
 final class LogPace {
 
     private static final long PAUSE_NANOS = Duration.ofMinutes(1).toNanos();

@@ -20,15 +20,15 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** Bearer tokens by the client credentials grant (RFC 6749, 4.4), renewed before they expire. */
-final class OAuth2Tokens implements Authenticator {
+final class OAuth2Tokens implements RequestAuthenticator {
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final long EARLY_SECONDS = 10;
 
     private final RemoteWriteConfig.OAuth2 config;
-    private final Credentials.Value secret;
+    private final RequestAuthenticators.Value secret;
     private final ReceiverUrl tokenUrl;
-    private final Transport transport;
+    private final HttpPoster transport;
 
     /** Null if a new one is needed. */
     private String token;
@@ -43,11 +43,11 @@ final class OAuth2Tokens implements Authenticator {
     OAuth2Tokens(String key, RemoteWriteConfig.OAuth2 config, Duration timeout) throws IOException {
         this.config = config;
         secret =
-                new Credentials.Value(
+                new RequestAuthenticators.Value(
                         key + ".client_secret", config.clientSecret(), config.clientSecretFile());
         var _ = secret.get();
         tokenUrl = ReceiverUrl.parse(key + ".token_url", config.tokenUrl());
-        transport = new Transport(key, tokenUrl, config.tlsConfig(), config.proxy(), timeout);
+        transport = new HttpPoster(key, tokenUrl, config.tlsConfig(), config.proxy(), timeout);
     }
 
     @Override
@@ -104,7 +104,8 @@ final class OAuth2Tokens implements Authenticator {
         if (basic) {
             headers.set(
                     HttpHeaderNames.AUTHORIZATION,
-                    Credentials.basic(encode(config.clientId()) + ":" + encode(secret.get())));
+                    RequestAuthenticators.basic(
+                            encode(config.clientId()) + ":" + encode(secret.get())));
         } else {
             form.add("client_id", config.clientId()).add("client_secret", secret.get());
         }

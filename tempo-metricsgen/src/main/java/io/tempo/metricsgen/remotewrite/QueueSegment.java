@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * A file of a queue; the package has its format. Open only while it is used, so that any number of
- * queues may exist. Not thread-safe.
+ * A file of a queue; the package documentation describes the format. Open only while it is used, so
+ * that any number of queues may exist. Not thread-safe.
  */
 final class QueueSegment {
 
@@ -30,10 +30,10 @@ final class QueueSegment {
     private final long number;
     private final Path path;
 
-    /** Behind the last whole record. */
+    /** The offset after the last complete record. */
     private long end = MAGIC.length;
 
-    /** Requests before have been taken, or are done. */
+    /** Requests before this offset have been taken, or are done. */
     private long next = MAGIC.length;
 
     private long firstMillis = Long.MAX_VALUE;
@@ -46,7 +46,7 @@ final class QueueSegment {
         this.path = directory.resolve("%016d%s".formatted(number, SUFFIX));
     }
 
-    /** The number of a file; empty if it is none of these. */
+    /** The number of a queue file; empty for other files. */
     static Optional<Long> number(Path file) {
         String name = file.getFileName().toString();
         return name.matches("\\d{16}\\" + SUFFIX)
@@ -55,10 +55,10 @@ final class QueueSegment {
     }
 
     /**
-     * Finds out what waits in a file that an earlier process has left. A record that was not
-     * written to its end, and whatever follows damage, does not count.
+     * Finds the pending requests in a file of an earlier process. An incomplete last record, and
+     * all records after a damaged one, are ignored.
      *
-     * @return false if there is damage
+     * @return false if the file is damaged
      */
     boolean recover() throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "r")) {
@@ -100,7 +100,10 @@ final class QueueSegment {
         return HEAD_BYTES + bodyLength;
     }
 
-    /** Appends a record. One that fails leaves the file as it was, but for bytes behind the end. */
+    /**
+     * Appends a record. A failure leaves the file unchanged, except for bytes after its logical
+     * end.
+     */
     void append(RequestFormat format, long timeMillis, SampleCounts counts, byte[] body)
             throws IOException {
         QueuedRequest request =
@@ -123,7 +126,7 @@ final class QueueSegment {
     }
 
     /**
-     * The first requests that wait and have not been taken yet, all of the same moment.
+     * The first pending requests that have not been taken yet, all with the same timestamp.
      *
      * @throws IOException if the file cannot be read, or is damaged
      */
@@ -134,8 +137,7 @@ final class QueueSegment {
                 byte[] head = head(file, at);
                 QueuedRequest request =
                         request(head, at)
-                                .orElseThrow(
-                                        () -> new IOException(path + " has changed on the disk"));
+                                .orElseThrow(() -> new IOException(path + " was modified on disk"));
                 if (head[STATE] == WAITING) {
                     if (!found.isEmpty() && request.timeMillis() != found.getFirst().timeMillis()) {
                         break;
@@ -149,7 +151,7 @@ final class QueueSegment {
         return found;
     }
 
-    /** Whether there are records that were not looked at to take them. */
+    /** Whether there are records that have not been scanned for pending requests. */
     boolean hasMore() {
         return next < end;
     }
@@ -165,17 +167,17 @@ final class QueueSegment {
             file.seek(request.offset() + HEAD_BYTES);
             file.readFully(body);
         } catch (EOFException e) {
-            throw new IOException(path + " has become shorter", e);
+            throw new IOException(path + " was truncated", e);
         }
         if (crc(body) != request.bodyCrc()) {
             throw new IOException(
-                    "%s, record at offset %d: the body does not have its checksum"
+                    "%s, record at offset %d: checksum mismatch in the body"
                             .formatted(path, request.offset()));
         }
         return body;
     }
 
-    /** A request does not wait any more, even if an exception says that the file does not tell. */
+    /** Marks a request as done. It is done in memory even if the write to the file fails. */
     void done(QueuedRequest request) throws IOException {
         waitingRequests--;
         waiting = waiting.minus(request.counts());
@@ -205,7 +207,7 @@ final class QueueSegment {
         return end - MAGIC.length;
     }
 
-    /** Time of the oldest samples that it had when it was opened, or got since. */
+    /** The timestamp of the oldest samples found at opening or appended since. */
     long firstMillis() {
         return firstMillis;
     }
@@ -225,7 +227,7 @@ final class QueueSegment {
         return head;
     }
 
-    /** What a head says; empty if it is damaged. */
+    /** Parses a record header; empty if it is damaged. */
     private Optional<QueuedRequest> request(byte[] bytes, long at) {
         ByteBuffer head = ByteBuffer.wrap(bytes);
         if (head.getInt() != headCrc(bytes)) {

@@ -7,12 +7,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The disk space that the queues of all tenants and receivers share. When it is full, what has
- * waited longest makes room, whoever's it is. Thread-safe.
+ * The disk space that the queues of all tenants and receivers share. When it is full, the oldest
+ * file of any queue is dropped. Thread-safe.
  */
 final class QueueSpace {
 
-    /** Files have this part of the space, so that little more is dropped than needed. */
+    /**
+     * The fraction of the space that one file takes, small so that little more is dropped than
+     * needed.
+     */
     private static final int SEGMENTS = 64;
 
     private static final long MOST_SEGMENT_BYTES = 16 << 20;
@@ -21,21 +24,21 @@ final class QueueSpace {
     private final AtomicLong used = new AtomicLong();
     private final Set<DiskQueue> queues = ConcurrentHashMap.newKeySet();
 
-    /** A space of so many bytes. */
+    /** Creates a space with a capacity in bytes. */
     QueueSpace(long limit) {
         this.limit = limit;
     }
 
-    /** A queue takes part, with what it has. */
+    /** Registers a queue and its current size. */
     void join(DiskQueue queue, long bytes) {
         used.addAndGet(bytes);
         queues.add(queue);
     }
 
     /**
-     * Takes bytes, and makes room for them if necessary. Not to be called with a queue's lock.
+     * Reserves bytes, dropping old files if necessary. Must not be called with a queue's lock held.
      *
-     * @return false if they are more than there is
+     * @return false if the bytes exceed the capacity
      */
     synchronized boolean take(long bytes) {
         while (used.get() + bytes > limit) {
@@ -52,7 +55,7 @@ final class QueueSpace {
         return true;
     }
 
-    /** Gives bytes back. */
+    /** Releases bytes. */
     void release(long bytes) {
         used.addAndGet(-bytes);
     }
@@ -61,7 +64,7 @@ final class QueueSpace {
         return used.get();
     }
 
-    /** A file does not get larger, but by a single record. */
+    /** The size limit of a file, which a single record may exceed. */
     long segmentBytes() {
         return Math.min(MOST_SEGMENT_BYTES, limit / SEGMENTS);
     }

@@ -1,7 +1,7 @@
 package io.tempo.metricsgen.remotewrite;
 
 /**
- * Where a request waits, and what is known of it without its body.
+ * The location and header of a queued request.
  *
  * @param segment number of the file
  * @param offset where its record begins there

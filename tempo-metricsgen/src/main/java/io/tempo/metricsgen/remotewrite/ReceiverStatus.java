@@ -4,13 +4,13 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * How a tenant's series get on at a receiver, for a status page.
+ * The remote write status of one tenant and receiver.
  *
- * @param name as configured, or the receiver's place in the list
+ * @param name the configured name, or the receiver's position in the list
  * @param url without a user and password
- * @param waitingSamples on disk
- * @param waitingSince time of the oldest of them, about; empty if none waits
- * @param problem why the last request was not stored, in the receiver's words; "" if it was
+ * @param waitingSamples samples queued on disk
+ * @param waitingSince the approximate timestamp of the oldest; empty if there are none
+ * @param problem why the last request failed, with the receiver's message; "" if it succeeded
  */
 public record ReceiverStatus(
         String name,

@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a receiver is. Not a {@link java.net.URI}, as that knows no hosts with an underscore, which
+ * A receiver's URL. Not a {@link java.net.URI}, which rejects host names with an underscore, which
  * container networks have.
  *
  * @param host a name or an address, an IPv6 one without brackets
@@ -26,7 +26,7 @@ record ReceiverUrl(boolean isTls, String host, int port, String path, Optional<S
      * Reads a URL.
      *
      * @param key for errors, which do not show the URL: it may have a password
-     * @throws IOException if it is none of HTTP
+     * @throws IOException if it is not an HTTP URL
      */
     static ReceiverUrl parse(String key, String text) throws IOException {
         Matcher parts = URL.matcher(text.strip());
@@ -59,7 +59,7 @@ record ReceiverUrl(boolean isTls, String host, int port, String path, Optional<S
     }
 
     /**
-     * Where a redirect leads.
+     * Resolves the target of a redirect.
      *
      * @param location a URL, or a path on the same server
      * @throws IOException if it is neither

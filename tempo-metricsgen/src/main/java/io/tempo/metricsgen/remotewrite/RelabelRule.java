@@ -90,7 +90,7 @@ final class RelabelRule {
             throw new IOException(key + ".target_label: " + config.action() + " needs it");
         }
         if (action == Action.HASHMOD && config.modulus() == 0) {
-            throw new IOException(key + ".modulus: hashmod needs it");
+            throw new IOException(key + ".modulus: is required for hashmod");
         }
         try {
             return new RelabelRule(action, config, Pattern.compile(config.regex()));
@@ -180,7 +180,7 @@ final class RelabelRule {
         return text.append(template, end, template.length()).toString();
     }
 
-    /** What a group has matched; "" if there is no such group. */
+    /** The text that a group matched; "" if there is no such group. */
     private String group(Matcher match, String name) {
         Integer number = regex.namedGroups().get(name);
         if (number == null && name.matches("\\d{1,4}")) {

@@ -16,7 +16,7 @@ final class RelabelledSeries {
         this.rules = rules;
     }
 
-    /** Forgets the labels that were given. */
+    /** Clears the labels returned so far. */
     void begin() {
         texts = new SymbolTable();
     }

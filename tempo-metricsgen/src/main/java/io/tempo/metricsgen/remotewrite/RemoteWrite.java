@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 
 /**
  * Sends the series of all tenants to the receivers of {@code
- * metrics_generator.storage.remote_write}. What a receiver does not take yet waits on disk, where
- * the next process finds it. Thread-safe; the sinks are not.
+ * metrics_generator.storage.remote_write}. Unsent samples are queued on disk and survive a restart.
+ * Thread-safe; the sinks are not.
  */
 public final class RemoteWrite implements AutoCloseable {
 
@@ -34,24 +34,24 @@ public final class RemoteWrite implements AutoCloseable {
 
     private static final String PATH_KEY = "metrics_generator.storage.path";
 
-    /** Requests that were broken off end at once. */
+    /** Aborted requests end at once. */
     private static final Duration END = Duration.ofSeconds(5);
 
     private final MetricsGeneratorConfig.Storage config;
     private final Overrides overrides;
     private final MeterRegistry registry;
-    private final List<Receiver> receivers;
+    private final List<WriteEndpoint> receivers;
     private final Path directory;
     private final QueueSpace space;
     private final CountDownLatch closing = new CountDownLatch(1);
-    private final Map<TenantId, List<Delivery>> tenants = new TreeMap<>();
+    private final Map<TenantId, List<QueueSender>> tenants = new TreeMap<>();
     private DirectoryLock lock;
 
     private RemoteWrite(
             MetricsGeneratorConfig.Storage config,
             Overrides overrides,
             MeterRegistry registry,
-            List<Receiver> receivers) {
+            List<WriteEndpoint> receivers) {
         this.config = config;
         this.overrides = overrides;
         this.registry = registry;
@@ -61,21 +61,21 @@ public final class RemoteWrite implements AutoCloseable {
     }
 
     /**
-     * Begins to send what an earlier process has left. Does not wait for receivers.
+     * Starts sending the queues of an earlier process. Does not wait for receivers.
      *
      * @param config whose path is for this process alone; not used if there are no receivers
      * @param overrides headers and labels of tenants
-     * @throws IOException naming the key of what cannot be used
+     * @throws IOException naming the invalid key
      */
     public static RemoteWrite open(
             MetricsGeneratorConfig.Storage config, Overrides overrides, MeterRegistry registry)
             throws IOException {
-        List<Receiver> receivers = new ArrayList<>();
+        List<WriteEndpoint> receivers = new ArrayList<>();
         RemoteWrite opened = new RemoteWrite(config, overrides, registry, receivers);
         try {
             for (var receiver : config.remoteWrite()) {
                 receivers.add(
-                        Receiver.of(
+                        WriteEndpoint.of(
                                 receivers.size(),
                                 receiver,
                                 config.remoteWriteAddOrgIdHeader(),
@@ -95,11 +95,11 @@ public final class RemoteWrite implements AutoCloseable {
     /**
      * Checks the receivers without connecting to them.
      *
-     * @throws IOException naming the key of what cannot be used
+     * @throws IOException naming the invalid key
      */
     public static void check(MetricsGeneratorConfig.Storage config) throws IOException {
         for (int i = 0; i < config.remoteWrite().size(); i++) {
-            Receiver.of(i, config.remoteWrite().get(i), false, tenant -> Map.of()).close();
+            WriteEndpoint.of(i, config.remoteWrite().get(i), false, tenant -> Map.of()).close();
         }
     }
 
@@ -115,7 +115,8 @@ public final class RemoteWrite implements AutoCloseable {
                     deliveries(new TenantId(tenant.getFileName().toString()));
                 } else if (!files.isEmpty()) {
                     log.info(
-                            "what waited in {} is deleted: there is no such receiver any more",
+                            "Deleting the remote write queue {}: its receiver is no longer"
+                                    + " configured",
                             queue);
                     for (Path file : files) {
                         Files.delete(file);
@@ -139,62 +140,62 @@ public final class RemoteWrite implements AutoCloseable {
         }
     }
 
-    private List<Delivery> deliveries(TenantId tenant) throws IOException {
-        List<Delivery> known = tenants.get(tenant);
+    private List<QueueSender> deliveries(TenantId tenant) throws IOException {
+        List<QueueSender> known = tenants.get(tenant);
         if (known != null) {
             return known;
         }
-        List<Delivery> deliveries = new ArrayList<>();
+        List<QueueSender> deliveries = new ArrayList<>();
         for (int i = 0; i < receivers.size(); i++) {
             Path queue = directory.resolve(tenant.value()).resolve(String.valueOf(i));
-            deliveries.add(new Delivery(tenant, receivers.get(i), queue, space, closing, registry));
+            deliveries.add(
+                    new QueueSender(tenant, receivers.get(i), queue, space, closing, registry));
         }
         tenants.put(tenant, deliveries);
         return deliveries;
     }
 
     /**
-     * Takes a tenant's series. All receivers get them; without receivers, nobody does.
+     * Opens a sink that sends a tenant's series to all receivers, if there are any.
      *
      * @throws IOException naming the file of a queue that cannot be read
      */
     public synchronized SampleSink sink(TenantId tenant) throws IOException {
         List<BatchWriter> writers = new ArrayList<>();
-        for (Delivery delivery : deliveries(tenant)) {
+        for (QueueSender delivery : deliveries(tenant)) {
             writers.add(new BatchWriter(delivery, () -> limits(overrides, tenant).traceIdLabel()));
         }
         return writers.size() == 1 ? writers.getFirst() : new EachSink(writers);
     }
 
-    /** How the tenant's series get on at each receiver; empty if it had none so far. */
+    /** The tenant's status at each receiver; empty if it has had no series. */
     public synchronized List<ReceiverStatus> status(TenantId tenant) {
-        return tenants.getOrDefault(tenant, List.of()).stream().map(Delivery::status).toList();
+        return tenants.getOrDefault(tenant, List.of()).stream().map(QueueSender::status).toList();
     }
 
     /**
-     * Sends what is waiting, for as long as {@code remote_write_flush_deadline} says. Where a
-     * receiver fails, the rest stays on disk without another attempt. To be called when no sink is
-     * in use any more.
+     * Flushes the queues for at most {@code remote_write_flush_deadline}. If a receiver fails, the
+     * rest stays on disk without a retry. Call it after all sinks are out of use.
      */
     @Override
     public synchronized void close() {
         closing.countDown();
-        List<Delivery> all = tenants.values().stream().flatMap(List::stream).toList();
+        List<QueueSender> all = tenants.values().stream().flatMap(List::stream).toList();
         try {
             awaitEnd(all, config.remoteWriteFlushDeadline());
-            all.forEach(Delivery::giveUp);
-            receivers.forEach(Receiver::close);
+            all.forEach(QueueSender::giveUp);
+            receivers.forEach(WriteEndpoint::close);
             awaitEnd(all, END);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            all.forEach(Delivery::giveUp);
-            receivers.forEach(Receiver::close);
+            all.forEach(QueueSender::giveUp);
+            receivers.forEach(WriteEndpoint::close);
         }
-        for (Delivery delivery : all) {
+        for (QueueSender delivery : all) {
             ReceiverStatus left = delivery.status();
             if (left.waitingSamples() > 0) {
                 log.info(
-                        "{} samples for {} wait in {} for the next start",
+                        "{} samples for {} stay queued in {} until the next start",
                         left.waitingSamples(),
                         left.url(),
                         directory);
@@ -205,10 +206,10 @@ public final class RemoteWrite implements AutoCloseable {
         }
     }
 
-    private static void awaitEnd(List<Delivery> deliveries, Duration most)
+    private static void awaitEnd(List<QueueSender> deliveries, Duration most)
             throws InterruptedException {
         long deadline = System.nanoTime() + most.toNanos();
-        for (Delivery delivery : deliveries) {
+        for (QueueSender delivery : deliveries) {
             var _ = delivery.awaitEnd(deadline);
         }
     }

@@ -16,7 +16,7 @@ enum RequestFormat {
     private final String message;
     final String contentType;
 
-    /** Of the protocol, as its header has it. */
+    /** The protocol version, as its header gives it. */
     final String version;
 
     RequestFormat(String message, String contentType, String version) {

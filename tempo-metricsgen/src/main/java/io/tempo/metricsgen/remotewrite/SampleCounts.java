@@ -1,7 +1,7 @@
 package io.tempo.metricsgen.remotewrite;
 
 /**
- * How much is in a request, or in many.
+ * The number of samples and exemplars in one or more requests.
  *
  * @param samples floats
  * @param histograms native ones

@@ -28,7 +28,7 @@ import java.net.URI;
  * Signs requests with AWS Signature Version 4. The region and credentials are looked up at the
  * first request, so that checking a configuration needs no network.
  */
-final class SigV4Signer implements Authenticator {
+final class SigV4Signer implements RequestAuthenticator {
 
     private final RemoteWriteConfig.SigV4 config;
     private final AwsV4HttpSigner signer = AwsV4HttpSigner.create();

@@ -2,10 +2,10 @@ package io.tempo.metricsgen.remotewrite;
 
 import io.airlift.compress.v3.snappy.SnappyJavaCompressor;
 import io.tempo.core.otlp.ProtoWriter;
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.NativeHistogram;
+import io.tempo.metricsgen.series.SeriesExemplar;
 
 import java.util.Arrays;
 import java.util.List;
@@ -27,7 +27,7 @@ abstract sealed class WriteRequest permits WriteRequestV1, WriteRequestV2 {
     /**
      * An empty request.
      *
-     * @param traceIdLabel the name that exemplars have for the trace's id
+     * @param traceIdLabel the exemplars' label for the trace id
      */
     static WriteRequest create(RequestFormat format, String traceIdLabel) {
         return switch (format) {
@@ -45,7 +45,7 @@ abstract sealed class WriteRequest permits WriteRequestV1, WriteRequestV2 {
      * @param valueBits of the double; not the number itself, as {@link #STALE} is a NaN of its own
      * @param exemplar may be null
      */
-    final void sample(Labels labels, long valueBits, long timeMillis, Exemplar exemplar) {
+    final void sample(Labels labels, long valueBits, long timeMillis, SeriesExemplar exemplar) {
         samples++;
         exemplars += exemplar == null ? 0 : 1;
         writeSample(labels, valueBits, timeMillis, exemplar);
@@ -53,16 +53,20 @@ abstract sealed class WriteRequest permits WriteRequestV1, WriteRequestV2 {
 
     /** Adds a series with one histogram. */
     final void histogram(
-            Labels labels, NativeHistogram histogram, long timeMillis, List<Exemplar> recent) {
+            Labels labels,
+            NativeHistogram histogram,
+            long timeMillis,
+            List<SeriesExemplar> recent) {
         histograms++;
         exemplars += recent.size();
         writeHistogram(labels, histogram, timeMillis, recent);
     }
 
-    abstract void writeSample(Labels labels, long valueBits, long timeMillis, Exemplar exemplar);
+    abstract void writeSample(
+            Labels labels, long valueBits, long timeMillis, SeriesExemplar exemplar);
 
     abstract void writeHistogram(
-            Labels labels, NativeHistogram histogram, long timeMillis, List<Exemplar> recent);
+            Labels labels, NativeHistogram histogram, long timeMillis, List<SeriesExemplar> recent);
 
     /** Bytes so far, before compression. */
     abstract int size();
@@ -72,7 +76,7 @@ abstract sealed class WriteRequest permits WriteRequestV1, WriteRequestV2 {
 
     abstract void clearSeries();
 
-    /** Begins anew; the family and the memory stay. */
+    /** Clears the request, keeping the family and the buffers. */
     final void clear() {
         samples = 0;
         histograms = 0;

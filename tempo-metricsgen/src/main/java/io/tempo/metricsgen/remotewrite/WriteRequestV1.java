@@ -1,18 +1,18 @@
 package io.tempo.metricsgen.remotewrite;
 
 import io.tempo.core.otlp.ProtoWriter;
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.NativeHistogram;
+import io.tempo.metricsgen.series.SeriesExemplar;
 import io.tempo.metricsgen.series.SymbolTable;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * {@code prometheus.WriteRequest}. Each series has the texts of its labels. Types and helps of
- * families are not part of the protocol.
+ * {@code prometheus.WriteRequest}. Each series has the texts of its labels. Metric types and help
+ * texts are not part of the protocol.
  */
 final class WriteRequestV1 extends WriteRequest {
 
@@ -43,7 +43,7 @@ final class WriteRequestV1 extends WriteRequest {
     void family(MetricType type, String help) {}
 
     @Override
-    void writeSample(Labels labels, long valueBits, long timeMillis, Exemplar exemplar) {
+    void writeSample(Labels labels, long valueBits, long timeMillis, SeriesExemplar exemplar) {
         int series = begin(labels);
         int sample = out.begin(SAMPLES);
         out.fixed64(SAMPLE_VALUE, valueBits);
@@ -57,7 +57,10 @@ final class WriteRequestV1 extends WriteRequest {
 
     @Override
     void writeHistogram(
-            Labels labels, NativeHistogram histogram, long timeMillis, List<Exemplar> recent) {
+            Labels labels,
+            NativeHistogram histogram,
+            long timeMillis,
+            List<SeriesExemplar> recent) {
         int series = begin(labels);
         recent.forEach(this::write);
         HistogramMessage.write(out, HISTOGRAMS, histogram, timeMillis);
@@ -81,7 +84,7 @@ final class WriteRequestV1 extends WriteRequest {
         texts.copy(number, out.array(), at);
     }
 
-    private void write(Exemplar exemplar) {
+    private void write(SeriesExemplar exemplar) {
         int message = out.begin(EXEMPLARS);
         int label = out.begin(EXEMPLAR_LABELS);
         out.bytes(LABEL_NAME, traceIdLabel);

@@ -1,10 +1,10 @@
 package io.tempo.metricsgen.remotewrite;
 
 import io.tempo.core.otlp.ProtoWriter;
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.NativeHistogram;
+import io.tempo.metricsgen.series.SeriesExemplar;
 import io.tempo.metricsgen.series.SymbolTable;
 
 import java.nio.charset.StandardCharsets;
@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * {@code io.prometheus.write.v2.Request}. Each text is there once, and series refer to it by its
- * place.
+ * {@code io.prometheus.write.v2.Request}. Each string is stored once, and series refer to it by its
+ * index.
  */
 final class WriteRequestV2 extends WriteRequest {
 
@@ -43,13 +43,13 @@ final class WriteRequestV2 extends WriteRequest {
     private final String traceIdLabel;
     private int symbolCount;
 
-    /** Places of texts that are not in the labels' table. */
+    /** Indexes of strings that are not in the labels' table. */
     private final Map<String, Integer> otherRefs = new HashMap<>();
 
-    /** By the number of a text in the labels' table: its place, 0 if it has none yet. */
+    /** The index in the request of each text of the labels' table; 0 if it has none yet. */
     private int[] refs = new int[256];
 
-    /** Numbers that have a place. */
+    /** The text numbers that have an index. */
     private int[] referred = new int[64];
 
     private int referredCount;
@@ -78,7 +78,7 @@ final class WriteRequestV2 extends WriteRequest {
     }
 
     @Override
-    void writeSample(Labels labels, long valueBits, long timeMillis, Exemplar exemplar) {
+    void writeSample(Labels labels, long valueBits, long timeMillis, SeriesExemplar exemplar) {
         int message = begin(labels);
         int sample = series.begin(SAMPLES);
         series.fixed64(SAMPLE_VALUE, valueBits);
@@ -92,7 +92,10 @@ final class WriteRequestV2 extends WriteRequest {
 
     @Override
     void writeHistogram(
-            Labels labels, NativeHistogram histogram, long timeMillis, List<Exemplar> recent) {
+            Labels labels,
+            NativeHistogram histogram,
+            long timeMillis,
+            List<SeriesExemplar> recent) {
         int message = begin(labels);
         HistogramMessage.write(series, HISTOGRAMS, histogram, timeMillis);
         recent.forEach(this::write);
@@ -125,7 +128,7 @@ final class WriteRequestV2 extends WriteRequest {
         return refs[number];
     }
 
-    private void write(Exemplar exemplar) {
+    private void write(SeriesExemplar exemplar) {
         int message = series.begin(EXEMPLARS);
         int packed = series.begin(EXEMPLAR_LABELS_REFS);
         series.packed(ref(traceIdLabel));

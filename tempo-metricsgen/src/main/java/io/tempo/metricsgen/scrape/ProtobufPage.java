@@ -4,11 +4,11 @@ import io.tempo.core.otlp.ProtoWriter;
 import io.tempo.core.otlp.Varint;
 import io.tempo.metricsgen.series.BucketSpans;
 import io.tempo.metricsgen.series.ClassicNames;
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.NativeHistogram;
 import io.tempo.metricsgen.series.SampleSink;
+import io.tempo.metricsgen.series.SeriesExemplar;
 import io.tempo.metricsgen.series.SymbolTable;
 
 import java.io.IOException;
@@ -67,7 +67,7 @@ final class ProtobufPage implements SampleSink {
     private static final int SECONDS = 1;
     private static final int NANOS = 2;
 
-    /** A message is held until its length is known, so a larger family is sent as several. */
+    /** A message is buffered until its length is known, so a larger family is sent as several. */
     private static final int MOST_MESSAGE_BYTES = 256 << 10;
 
     private final OutputStream out;
@@ -113,7 +113,7 @@ final class ProtobufPage implements SampleSink {
     }
 
     @Override
-    public void sample(Labels labels, double value, Exemplar exemplar) {
+    public void sample(Labels labels, double value, SeriesExemplar exemplar) {
         if (type == MetricType.HISTOGRAM) {
             classic(labels, value, exemplar);
             return;
@@ -146,7 +146,7 @@ final class ProtobufPage implements SampleSink {
     }
 
     /** A part of a classic histogram; the first one is the sum. */
-    private void classic(Labels labels, double value, Exemplar exemplar) {
+    private void classic(Labels labels, double value, SeriesExemplar exemplar) {
         String part = value(labels, "__name__").substring(family.length());
         switch (part) {
             case "_sum" -> {
@@ -196,7 +196,8 @@ final class ProtobufPage implements SampleSink {
     }
 
     @Override
-    public void histogram(Labels labels, NativeHistogram histogram, List<Exemplar> exemplars) {
+    public void histogram(
+            Labels labels, NativeHistogram histogram, List<SeriesExemplar> exemplars) {
         if (openMetric < 0) {
             beginHistogram(labels);
             message.fixed64(HISTOGRAM_SUM, Double.doubleToRawLongBits(histogram.sum()));
@@ -212,7 +213,7 @@ final class ProtobufPage implements SampleSink {
         endHistogram();
     }
 
-    private void exemplar(int field, Exemplar exemplar) {
+    private void exemplar(int field, SeriesExemplar exemplar) {
         int one = message.begin(field);
         int label = message.begin(EXEMPLAR_LABEL);
         message.bytes(NAME, traceIdLabel);
@@ -226,7 +227,7 @@ final class ProtobufPage implements SampleSink {
         message.end(one);
     }
 
-    /** The server that scrapes notices by itself. */
+    /** Scrapers detect stale series themselves. */
     @Override
     public void stale(Labels labels) {}
 

@@ -40,7 +40,7 @@ final class ResponseStream extends ByteArrayOutputStream {
         try {
             response.whenConsumed().get(STALL_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException("the client does not read the page", e);
+            throw new IOException("the client has stopped reading the response", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();

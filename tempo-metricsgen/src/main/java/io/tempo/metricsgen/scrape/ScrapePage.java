@@ -21,9 +21,9 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * The answer to a server that scrapes: Prometheus' text format, OpenMetrics, which has exemplars,
- * or protobuf, which also has native histograms. The text formats give these as histograms with a
- * single bucket, unless they have classic buckets as well.
+ * The response to a scrape: Prometheus' text format, OpenMetrics, which has exemplars, or protobuf,
+ * which also has native histograms. The text formats give these as histograms with a single bucket,
+ * unless they have classic buckets as well.
  */
 public final class ScrapePage {
 
@@ -44,7 +44,7 @@ public final class ScrapePage {
             return MediaType.parse(type);
         }
 
-        /** Whether someone who accepts a type gets what it wants. */
+        /** Whether this format satisfies an accepted media type. */
         boolean isWanted(MediaType accepted) {
             return switch (this) {
                 case TEXT -> type().belongsTo(accepted.withoutParameters());
@@ -77,8 +77,8 @@ public final class ScrapePage {
     /**
      * Answers a request. The page is written on a virtual thread, as fast as the client reads it.
      *
-     * @param traceIdLabel the name that exemplars have for the trace's id
-     * @param series hands over one moment with all series; called once
+     * @param traceIdLabel the exemplars' label for the trace id
+     * @param series writes all series with one timestamp; called once
      */
     public static HttpResponse answer(
             RequestHeaders request, String traceIdLabel, Consumer<SampleSink> series) {
@@ -138,7 +138,7 @@ public final class ScrapePage {
         return Format.TEXT;
     }
 
-    /** Labels repeat so much that the least effort packs them well. */
+    /** Labels repeat so much that the fastest level compresses well. */
     private static final class FastGzip extends GZIPOutputStream {
 
         FastGzip(OutputStream out) throws IOException {

@@ -1,11 +1,11 @@
 package io.tempo.metricsgen.scrape;
 
 import io.tempo.metricsgen.series.ClassicNames;
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.NativeHistogram;
 import io.tempo.metricsgen.series.SampleSink;
+import io.tempo.metricsgen.series.SeriesExemplar;
 import io.tempo.metricsgen.series.SymbolTable;
 
 import java.io.IOException;
@@ -68,7 +68,7 @@ final class TextPage implements SampleSink {
     }
 
     @Override
-    public void sample(Labels labels, double value, Exemplar exemplar) {
+    public void sample(Labels labels, double value, SeriesExemplar exemplar) {
         classic = true;
         series(labels, "", "");
         number(value);
@@ -78,14 +78,15 @@ final class TextPage implements SampleSink {
         endLine();
     }
 
-    private void exemplar(Exemplar exemplar) {
+    private void exemplar(SeriesExemplar exemplar) {
         text(" # {" + traceIdLabel + "=\"" + exemplar.traceId().toTrimmedHex() + "\"} ");
         number(exemplar.value());
         text(" %d.%03d".formatted(exemplar.timeMillis() / 1000, exemplar.timeMillis() % 1000));
     }
 
     @Override
-    public void histogram(Labels labels, NativeHistogram histogram, List<Exemplar> exemplars) {
+    public void histogram(
+            Labels labels, NativeHistogram histogram, List<SeriesExemplar> exemplars) {
         if (classic) {
             return;
         }
@@ -103,7 +104,7 @@ final class TextPage implements SampleSink {
         endLine();
     }
 
-    /** The server that scrapes notices by itself. */
+    /** Scrapers detect stale series themselves. */
     @Override
     public void stale(Labels labels) {}
 
@@ -124,7 +125,7 @@ final class TextPage implements SampleSink {
         }
     }
 
-    /** Name and labels, and the blank behind them. */
+    /** Writes the name, the labels and the space after them. */
     private void series(Labels labels, String suffix, String lastLabel) {
         SymbolTable texts = labels.texts();
         if (texts != named) {

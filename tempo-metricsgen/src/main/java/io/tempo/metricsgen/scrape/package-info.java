@@ -1,5 +1,5 @@
 /**
- * Series as a Prometheus server asks for them, in the format that it prefers. For those who have no
- * receiver for remote write.
+ * Serves series to Prometheus scrapes, in the format that the scraper prefers. An alternative to
+ * remote write.
  */
 package io.tempo.metricsgen.scrape;

@@ -3,8 +3,8 @@ package io.tempo.metricsgen.series;
 import io.tempo.core.otlp.ProtoWriter;
 
 /**
- * The buckets of native histograms as all of Prometheus' protobuf messages have them: spans of
- * neighbours, and each count as its difference to the one before.
+ * The buckets of native histograms as Prometheus' protobuf messages encode them: spans of adjacent
+ * buckets, and each count as its difference to the one before.
  */
 public final class BucketSpans {
 
@@ -43,7 +43,7 @@ public final class BucketSpans {
         out.end(packed);
     }
 
-    /** A number as protobuf's {@code sint} types have it. */
+    /** Zigzag encoding, as in protobuf's {@code sint} types. */
     public static long zigZag(long value) {
         return value << 1 ^ value >> 63;
     }

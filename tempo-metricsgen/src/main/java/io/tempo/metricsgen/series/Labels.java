@@ -4,7 +4,7 @@ package io.tempo.metricsgen.series;
  * The labels of a series, {@code __name__} included, sorted by name (bytewise), each name once and
  * no value empty.
  *
- * @param texts where the names and values are
+ * @param texts the symbol table of names and values
  * @param pairs numbers of texts: name, value, name, value, …; never copied
  */
 public record Labels(SymbolTable texts, int[] pairs) {

@@ -1,6 +1,6 @@
 package io.tempo.metricsgen.series;
 
-/** What the values of a family mean. */
+/** The type of a metric family. */
 public enum MetricType {
     COUNTER,
     GAUGE,

@@ -9,7 +9,7 @@ package io.tempo.metricsgen.series;
  * @param zeroCount how many those are
  * @param count all observations, {@code zeroCount} and those of the buckets
  * @param indexes of the buckets that are given, ascending; usually those that are not empty
- * @param counts how many observations each of these buckets has, not added up
+ * @param counts how many observations each of these buckets has, non-cumulative
  */
 public record NativeHistogram(
         int schema,

@@ -3,23 +3,22 @@ package io.tempo.metricsgen.series;
 import java.util.List;
 
 /**
- * Takes the series of one tenant at one moment. Called by one thread: {@link #begin}, then families
- * with their series, then {@link #end}.
+ * Receives the series of one tenant at one timestamp. Called by one thread: {@link #begin}, then
+ * families with their series, then {@link #end}.
  *
- * <p>What is handed over belongs to the caller again when the call returns, so that it can fill the
- * same arrays for the next series. No call fails or waits for the network: what cannot be delivered
- * is the sink's to count and report.
+ * <p>Arguments are valid only during the call, so that the caller can reuse its arrays. No call
+ * fails or waits for the network: the sink counts and reports the samples that it cannot deliver.
  *
  * <p>Parts of a classic histogram come together: {@code _sum}, {@code _count}, the buckets from the
  * lowest bound on, and last the native histogram with the same labels, if there is one.
  *
- * <p>A series has one sample in a moment. Its moments never go back in time. A counter that begins
- * with a zero in the past gets it in a moment of its own, before the present one.
+ * <p>A series has one sample per timestamp, and its timestamps never go back. A new counter's
+ * initial zero gets a timestamp of its own, before the current one.
  */
 public interface SampleSink {
 
     /**
-     * Begins to take samples.
+     * Starts the samples of one timestamp.
      *
      * @param timeMillis of all samples until {@link #end}, since the epoch
      */
@@ -37,16 +36,16 @@ public interface SampleSink {
     /**
      * One value of a series.
      *
-     * @param exemplar null if there is none new since the last moment
+     * @param exemplar null if there is no new one since the last collection
      */
-    void sample(Labels labels, double value, Exemplar exemplar);
+    void sample(Labels labels, double value, SeriesExemplar exemplar);
 
     /**
      * One native histogram.
      *
-     * @param exemplars those that are new since the last moment
+     * @param exemplars those that are new since the last collection
      */
-    void histogram(Labels labels, NativeHistogram histogram, List<Exemplar> exemplars);
+    void histogram(Labels labels, NativeHistogram histogram, List<SeriesExemplar> exemplars);
 
     /** The series has ended: receivers get Prometheus' stale marker. */
     void stale(Labels labels);
@@ -57,6 +56,6 @@ public interface SampleSink {
      */
     default void flush() {}
 
-    /** The moment is complete. */
+    /** Ends the samples of this timestamp. */
     void end();
 }

@@ -10,8 +10,8 @@ import java.util.BitSet;
 /**
  * Names and values of labels, in UTF-8, each once and with a number. Number 0 is the empty text.
  *
- * <p>A text keeps its number until {@link #keepOnly} takes it away; only then may the number get
- * another text, and {@link #generation} changes. To look up a known text costs a hash over its
+ * <p>A text keeps its number until {@link #keepOnly} removes it; only then may the number get
+ * another text, and {@link #generation} changes. Looking up a known text costs a hash over its
  * bytes and usually one comparison; nothing is allocated. Not thread-safe.
  */
 public final class SymbolTable {
@@ -39,7 +39,7 @@ public final class SymbolTable {
         intern(bytes, 0, 0);
     }
 
-    /** The number of a text, given now if it is new. */
+    /** The number of a text, which is assigned if the text is new. */
     public int intern(byte[] source, int offset, int length) {
         int hash = SeededHash.of(source, offset, length);
         int mask = table.length - 1;
@@ -56,7 +56,7 @@ public final class SymbolTable {
         }
     }
 
-    /** The number of a text, given now if it is new. */
+    /** The number of a text, which is assigned if the text is new. */
     public int intern(String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         return intern(utf8, 0, utf8.length);
@@ -83,7 +83,7 @@ public final class SymbolTable {
         return at + length;
     }
 
-    /** A text as an object of its own. */
+    /** A text as a string. */
     public String text(int number) {
         return new String(bytes, offsets[number], lengths[number], StandardCharsets.UTF_8);
     }
@@ -100,7 +100,7 @@ public final class SymbolTable {
     }
 
     /**
-     * Takes the numbers of all other texts away, and frees their memory. The empty text stays.
+     * Removes all other texts, and frees their memory. The empty text stays.
      *
      * @param numbers of texts that are still used
      */
@@ -136,7 +136,7 @@ public final class SymbolTable {
         generation++;
     }
 
-    /** Another number each time that {@link #keepOnly} was called. */
+    /** Changes with each call of {@link #keepOnly}. */
     public int generation() {
         return generation;
     }

@@ -1,6 +1,6 @@
 /**
- * Series on their way from a tenant's registry to those who take them: {@link
- * io.tempo.metricsgen.series.SampleSink} and what goes through it. A registry calls a sink; a sink
+ * The interface between a tenant's registry and the consumers of its series: {@link
+ * io.tempo.metricsgen.series.SampleSink} and its argument types. A registry calls a sink; a sink
  * never calls a registry.
  */
 package io.tempo.metricsgen.series;

@@ -10,7 +10,7 @@ import io.tempo.metricsgen.series.KeptSeries;
 import java.time.Duration;
 import java.util.Map;
 
-/** The processors of a tenant, as YAML configures them, and what they make of spans. */
+/** A tenant's processors, configured by YAML, and the series that they produce. */
 final class ProcessorRun {
 
     private final Registry registry =

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.model.TraceId;
 import io.tempo.core.server.MemoryBudget;
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.KeptSeries;
+import io.tempo.metricsgen.series.SeriesExemplar;
 
 import org.junit.jupiter.api.Test;
 
@@ -121,11 +121,11 @@ class RegistryTest {
                 .isEqualTo(
                         Map.of(
                                 "latency_bucket{le=\"0.1\"," + labels + "}",
-                                List.of(new Exemplar(new TraceId(0, 2), 0.05, START + 2)),
+                                List.of(new SeriesExemplar(new TraceId(0, 2), 0.05, START + 2)),
                                 "latency_bucket{le=\"10\"," + labels + "}",
-                                List.of(new Exemplar(new TraceId(0, 3), 5, START + 3)),
+                                List.of(new SeriesExemplar(new TraceId(0, 3), 5, START + 3)),
                                 "latency_bucket{le=\"+Inf\"," + labels + "}",
-                                List.of(new Exemplar(new TraceId(0, 4), 50, START + 4))));
+                                List.of(new SeriesExemplar(new TraceId(0, 4), 50, START + 4))));
 
         collectAfter(15_000);
 

@@ -15,7 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** A receiver that keeps what it gets, and answers as told. */
+/** A receiver that records requests, and answers as configured. */
 final class FakeReceiver implements AutoCloseable {
 
     private final Server server;

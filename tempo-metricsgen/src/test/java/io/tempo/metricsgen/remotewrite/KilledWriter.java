@@ -9,7 +9,7 @@ import io.tempo.metricsgen.series.SampleSink;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A process that writes moment after moment, and says so, until it is killed. */
+/** A process that writes one collection after another, and prints each, until it is killed. */
 final class KilledWriter {
 
     private KilledWriter() {}

@@ -72,7 +72,7 @@ class RelabelRuleTest {
             value = {
                 "action: hash | rule.action: expected replace, keep, drop",
                 "action: replace | rule.target_label: replace needs it",
-                "action: hashmod, target_label: a | rule.modulus: hashmod needs it",
+                "action: hashmod, target_label: a | rule.modulus: is required for hashmod",
                 "action: keep, regex: '(' | rule.regex: ",
             })
     void saysWhatIsWrong(String yaml, String message) {

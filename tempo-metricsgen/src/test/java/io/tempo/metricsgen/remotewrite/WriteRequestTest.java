@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.model.TraceId;
 import io.tempo.metricsgen.remotewrite.SentSeries.SentHistogram;
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.LabelMaker;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.NativeHistogram;
+import io.tempo.metricsgen.series.SeriesExemplar;
 
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -61,8 +61,8 @@ class WriteRequestTest {
             labels.put("l" + random.nextInt(10), "é".repeat(1 + random.nextInt(90)));
         }
         long time = random.nextLong() >>> random.nextInt(64);
-        Exemplar exemplar =
-                new Exemplar(
+        SeriesExemplar exemplar =
+                new SeriesExemplar(
                         new TraceId(random.nextInt(2), random.nextLong()),
                         random.nextDouble(),
                         random.nextLong());

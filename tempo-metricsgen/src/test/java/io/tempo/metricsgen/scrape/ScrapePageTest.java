@@ -9,11 +9,11 @@ import com.linecorp.armeria.common.RequestHeaders;
 
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.Eventually;
-import io.tempo.metricsgen.series.Exemplar;
 import io.tempo.metricsgen.series.LabelMaker;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.NativeHistogram;
 import io.tempo.metricsgen.series.SampleSink;
+import io.tempo.metricsgen.series.SeriesExemplar;
 
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +29,8 @@ class ScrapePageTest {
     private final LabelMaker labels = new LabelMaker();
 
     private void series(SampleSink sink) {
-        Exemplar exemplar = new Exemplar(new TraceId(0, 0xabc), 0.25, 1_700_000_000_007L);
+        SeriesExemplar exemplar =
+                new SeriesExemplar(new TraceId(0, 0xabc), 0.25, 1_700_000_000_007L);
         sink.begin(5);
         sink.family("calls_total", MetricType.COUNTER, "Calls \\ \"all\".\nMore");
         sink.sample(labels.of("calls_total", "service", "a\"b\\c\nd", "z", "é"), 3, null);

@@ -12,8 +12,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Keeps the series that it is handed, by their text: {@code name{label="value"}}. Holds whoever
- * calls it to what {@link SampleSink} promises.
+ * Records series by their text: {@code name{label="value"}}. Checks that the caller keeps the
+ * contract of {@link SampleSink}.
  */
 public class KeptSeries implements SampleSink {
 
@@ -22,7 +22,7 @@ public class KeptSeries implements SampleSink {
             long timeMillis,
             Map<String, Double> values,
             Map<String, NativeHistogram> histograms,
-            Map<String, List<Exemplar>> exemplars,
+            Map<String, List<SeriesExemplar>> exemplars,
             Set<String> ended) {}
 
     public final List<Moment> moments = new ArrayList<>();
@@ -71,7 +71,7 @@ public class KeptSeries implements SampleSink {
     }
 
     @Override
-    public void sample(Labels labels, double value, Exemplar exemplar) {
+    public void sample(Labels labels, double value, SeriesExemplar exemplar) {
         String series = text(labels);
         moment.values().put(series, value);
         if (exemplar != null) {
@@ -80,7 +80,8 @@ public class KeptSeries implements SampleSink {
     }
 
     @Override
-    public void histogram(Labels labels, NativeHistogram histogram, List<Exemplar> exemplars) {
+    public void histogram(
+            Labels labels, NativeHistogram histogram, List<SeriesExemplar> exemplars) {
         String series = text(labels);
         moment.histograms().put(series, histogram);
         if (!exemplars.isEmpty()) {

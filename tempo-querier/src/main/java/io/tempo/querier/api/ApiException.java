@@ -2,7 +2,7 @@ package io.tempo.querier.api;
 
 import com.linecorp.armeria.common.HttpStatus;
 
-/** A request that is answered with an error: the HTTP status, and what the client is told. */
+/** An error response: the HTTP status and the message for the client. */
 final class ApiException extends Exception {
 
     private static final long serialVersionUID = 1L;

@@ -118,7 +118,7 @@ final class McpTools {
                                 sideTime("compare_end"),
                                 new Tool.Argument(
                                         "format",
-                                        "what is wanted; a summary with the details if left out",
+                                        "the kind of result; a summary with the details if left out",
                                         false,
                                         Arrays.stream(TraceComparison.Format.values())
                                                 .map(TraceComparison.Format::word)

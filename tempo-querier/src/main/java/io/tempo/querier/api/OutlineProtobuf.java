@@ -29,7 +29,7 @@ final class OutlineProtobuf {
     private final ByteArrayOutputStream piece = new ByteArrayOutputStream(PieceWriter.PIECE * 2);
     private final CodedOutputStream fields = CodedOutputStream.newInstance(piece);
 
-    /** A part of a list, whose length has to stand before it. */
+    /** A part of a list, which is prefixed with its length. */
     private final byte[] numbers = new byte[PieceWriter.PIECE];
 
     private OutlineProtobuf(TraceOutline outline, PieceWriter pieces) {

@@ -10,12 +10,12 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
- * Sends a large answer in pieces: one is made while the one before is compressed and sent, and no
- * more than these wait for a slow client. For one thread.
+ * Sends a large response in pieces. One piece is encoded while the previous one is compressed and
+ * sent, and no more than these two wait for a slow client. For one thread.
  */
 final class PieceWriter {
 
-    /** Bytes or characters that are worth a piece. */
+    /** The size of a piece, in bytes or characters. */
     static final int PIECE = 1 << 16;
 
     private final HttpResponseWriter response;

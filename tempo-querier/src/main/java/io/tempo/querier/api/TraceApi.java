@@ -67,8 +67,8 @@ final class TraceApi {
     }
 
     /**
-     * The first version: nothing found is 404. What is missing from the trace is said in the header
-     * {@link ResponseFormat#PARTIAL_HEADER}.
+     * API version 1: 404 if nothing is found. The header {@link ResponseFormat#PARTIAL_HEADER}
+     * reports missing data.
      */
     HttpResponse v1(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
             throws Exception {
@@ -96,7 +96,7 @@ final class TraceApi {
         return respond(ctx, caller, query, SpanFilter.ALL, answer, TraceBody.Version.V1, missing);
     }
 
-    /** The second version: always 200; what is missing from the trace is said beside it. */
+    /** API version 2: always 200. Fields next to the trace report missing data. */
     HttpResponse v2(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
             throws Exception {
         Parameters parameters = new Parameters(ctx.queryParams());
@@ -182,7 +182,7 @@ final class TraceApi {
                 .build();
     }
 
-    /** What an answer lacks, in the second version's words. */
+    /** The message of version 2 about missing data. */
     static List<String> messages(TraceQuery query, TraceAnswer answer) {
         List<String> messages = new ArrayList<>();
         if (answer.tooLarge()) {

@@ -88,8 +88,8 @@ final class TraceBody {
     }
 
     /**
-     * Adds what limits cut at ingest to the message. Truncated attributes alone do not make a trace
-     * partial: it has all its spans.
+     * Adds a note on ingest truncation to the message. Truncated attributes alone do not make a
+     * trace partial: it has all its spans.
      */
     static TraceByIDResponse.Builder withMarks(
             TraceByIDResponse.Builder response, TruncationMarks marks) {

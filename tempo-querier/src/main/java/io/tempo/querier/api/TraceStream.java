@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionException;
  * Sends a large trace while it is read. The next page is a query of its own, made when the client
  * has taken the one before, so a slow client holds one page and no recent data.
  *
- * <p>Version 2 says at its end what is missing. Version 1 can say that only in a header, so its
+ * <p>Version 2 reports missing data at its end. Version 1 can report it only in a header, so its
  * response is aborted if a later page is incomplete.
  */
 final class TraceStream {

@@ -48,8 +48,8 @@ final class QueryJournal {
         Duration slow = slo.durationSlo().isZero() ? SLOW : slo.durationSlo();
         if (query.elapsedNanos() > slow.toNanos()) {
             log.warn(
-                    "a slow query: op={} tenant={} seconds={} queued_seconds={} querier_seconds={}"
-                            + " jobs={} completed={} blocks={} bytes={} spans={} {} query={}",
+                    "slow query: op={} tenant={} seconds={} queued_seconds={} querier_seconds={} jobs={} "
+                            + "completed={} blocks={} bytes={} spans={} {} query={}",
                     query.operation().name().toLowerCase(Locale.ROOT),
                     query.tenantName(),
                     seconds(query.elapsedNanos()),

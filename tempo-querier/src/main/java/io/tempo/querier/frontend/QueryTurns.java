@@ -7,11 +7,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decides which query supplies the next job. Tenants take turns. Of one tenant's queries, those
- * whose jobs have taken little time come first, and of equally long ones the first that came: a
- * short query waits for no long one, and of many long ones, as of a dashboard, some are answered
- * soon, in place of all at the end. Now and then the query that has waited longest has a turn, so
- * that none waits for ever. Not thread-safe.
+ * Decides which query supplies the next job. Tenants take turns. Within a tenant, queries whose
+ * jobs have used little time come first, and ties go to the oldest. So a short query never waits
+ * for a long one, and a dashboard's long queries finish one after another instead of all at the
+ * end. Periodically the longest-waiting query gets a turn, to prevent starvation. Not thread-safe.
  */
 final class QueryTurns {
 
@@ -21,7 +20,7 @@ final class QueryTurns {
     /** The queries of each tenant; the tenant that is next comes first. */
     private final Map<String, Queries> tenants = new LinkedHashMap<>();
 
-    /** Those of one tenant, in the order in which they came. */
+    /** One tenant's queries, in order of arrival. */
     private static final class Queries {
         final List<Waiting> all = new ArrayList<>();
         int turns;
@@ -59,7 +58,7 @@ final class QueryTurns {
         }
     }
 
-    /** A query that may be asked. */
+    /** A query that may have a job. */
     static final class Turn {
         private final String tenant;
         private final Waiting query;
@@ -97,7 +96,7 @@ final class QueryTurns {
         return turns;
     }
 
-    /** A query has given a job: its tenant is last now. */
+    /** A query has supplied a job: its tenant moves to the end. */
     void taken(Turn turn) {
         Queries queries = tenants.remove(turn.tenant);
         if (queries == null) {
@@ -107,7 +106,7 @@ final class QueryTurns {
         turn.query.lastTurn = ++queries.turns;
     }
 
-    /** A job that a query has given has finished or failed. */
+    /** Accounts for a job that has finished or failed. */
     void ended(Turn turn, long nanos) {
         turn.query.nanos += nanos;
     }

@@ -139,7 +139,7 @@ final class WholeTraces {
             session.lacks(
                     "trace "
                             + match.traceId().toHex()
-                            + " is too large to be put together: its result covers only some of its spans");
+                            + " is too large to be assembled: its result covers only some of its spans");
             return List.of(match);
         }
         var spans = TraceColumns.of(found.result());

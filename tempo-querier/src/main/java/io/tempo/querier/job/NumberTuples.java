@@ -14,7 +14,7 @@ final class NumberTuples {
     private int[] values;
     private int size;
 
-    /** Ids by hash, 1 added; at most half full. */
+    /** Ids plus one, by hash; at most half full. */
     private int[] table = new int[64];
 
     /**
@@ -36,12 +36,12 @@ final class NumberTuples {
         return values[id * width + index];
     }
 
-    /** Heap bytes held, about. */
+    /** Approximate heap bytes held. */
     long memoryBytes() {
         return 4L * (values.length + table.length);
     }
 
-    /** The id of a combination, given now if it is new. */
+    /** The id of a combination, which is assigned if it is new. */
     int intern(int... tuple) {
         int slot = slot(tuple, 0);
         while (table[slot] != 0) {

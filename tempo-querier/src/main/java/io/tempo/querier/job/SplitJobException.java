@@ -1,8 +1,8 @@
 package io.tempo.querier.job;
 
 /**
- * A job on several partitions was not done: the query-frontend is to ask for fewer at a time. This
- * is an ordinary outcome, so it has no stack trace.
+ * A job on several partitions was refused: the query-frontend must split it. This is an ordinary
+ * outcome, so it has no stack trace.
  */
 public final class SplitJobException extends RuntimeException {
 

@@ -47,7 +47,7 @@ public final class TraceOutline {
         /** How many there are. */
         LINKS;
 
-        /** Whether many spans of a trace have the same. */
+        /** Whether many spans of a trace share a value. */
         boolean isCommon() {
             return ordinal() >= SERVICE.ordinal();
         }
@@ -129,7 +129,7 @@ public final class TraceOutline {
         return texts.strings();
     }
 
-    /** Heap bytes held, about. */
+    /** Approximate heap bytes held. */
     public long memoryBytes() {
         return 8L * OWN * own[ID].length
                 + 4L * common.length
@@ -143,7 +143,7 @@ public final class TraceOutline {
      * @param spans their ordinals in the columns
      */
     public void add(SpanColumns c, BitSet spans) {
-        int[] ids = new int[c.strings.size()]; // of texts, 1 added
+        int[] ids = new int[c.strings.size()]; // text ids plus one
         int[] tuple = new int[COMMON];
         hasSeveralParts = true;
         reserve(spans.cardinality());
@@ -189,8 +189,8 @@ public final class TraceOutline {
     /** Adds some spans of another outline, with only the texts that they need. */
     private void append(TraceOutline other, int from, int to) {
         ByteStrings strings = other.texts();
-        int[] textIds = new int[strings.size()]; // 1 added
-        int[] ids = new int[other.combinations.size()]; // 1 added
+        int[] textIds = new int[strings.size()]; // ids plus one
+        int[] ids = new int[other.combinations.size()]; // ids plus one
         int[] tuple = new int[COMMON];
         reserve(to - from);
         for (int c = 0; c < OWN; c++) {
@@ -323,22 +323,22 @@ public final class TraceOutline {
         return order != 0 ? order : Integer.compare(common(span, Column.KIND), kind);
     }
 
-    /** Whether a span is of a place or a later one. */
+    /** Whether a span is at or after a position. */
     private boolean isFrom(SpanPlace place, int span) {
         return compare(span, place.getStartNanos(), place.getId(), place.getKind()) >= 0;
     }
 
-    /** Whether an arranged outline has a span of a place or a later one. */
+    /** Whether an arranged outline has a span at or after a position. */
     public boolean reaches(SpanPlace place) {
         return count > 0 && isFrom(place, count - 1);
     }
 
     /**
-     * The spans from a place on that fit in a message, and the place where the others begin. The
-     * outline has to be arranged, and must not change afterwards: the answer may be itself.
+     * The spans from a position on that fit in a message, and the position of the rest. The outline
+     * must be arranged, and must not change afterwards, because the result may be this object.
      *
      * @param begin the default instance for the beginning
-     * @param maxBytes how large the message may be; one span always comes
+     * @param maxBytes the size limit of the message; at least one span is returned
      */
     public Answer.Outline from(SpanPlace begin, long maxBytes) {
         int first = 0;
@@ -376,7 +376,7 @@ public final class TraceOutline {
                 }
             }
             bytes += OWN_BYTES + sizes[id];
-            // Spans of one place, which have no ids, stay together.
+            // Spans without ids at the same position stay together.
             if (bytes > maxBytes && span + 1 < count && compare(span, span + 1) != 0) {
                 return span + 1;
             }

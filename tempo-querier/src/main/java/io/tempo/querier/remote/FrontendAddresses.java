@@ -5,7 +5,7 @@ import io.tempo.core.config.QuerierConfig;
 import java.util.Arrays;
 import java.util.List;
 
-/** Where a querier looks for query-frontends, as the configuration has it. */
+/** The configured addresses of query-frontends. */
 public final class FrontendAddresses {
 
     private FrontendAddresses() {}

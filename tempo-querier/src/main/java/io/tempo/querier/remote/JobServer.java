@@ -306,7 +306,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
                 given.clear();
             }
             if (connected != null) {
-                log.info("querier {} has gone: {}", name, reason);
+                log.info("querier {} disconnected: {}", name, reason);
                 connected.close();
             }
             Consumer<JobQueue.Assignment> outcome =

@@ -127,7 +127,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
     @Override
     public JobResult run(Job job, JobControl control) {
         if (!(job.scope() instanceof Scope.Partitions scope)) {
-            throw new IllegalArgumentException("live-stores are asked for partitions only");
+            throw new IllegalArgumentException("a live-store job must name partitions");
         }
         List<LiveStoreMember> candidates = candidates(scope.numbers());
         if (candidates.isEmpty() && job.isSplittable()) {

@@ -59,7 +59,7 @@ final class TraceMemoryTest {
                     assertThat(answer.work().unreadable())
                             .singleElement()
                             .asString()
-                            .contains(LargeTraces.id(0).toHex(), "too large to be put together");
+                            .contains(LargeTraces.id(0).toHex(), "too large to be assembled");
                 });
     }
 }

@@ -1,6 +1,6 @@
 package io.tempo.querier.job;
 
-/** Of a job that is never cancelled, and of which everything is wanted. */
+/** The control of a job that is never cancelled and wants all results. */
 public final class PatientControl implements JobControl {
 
     @Override

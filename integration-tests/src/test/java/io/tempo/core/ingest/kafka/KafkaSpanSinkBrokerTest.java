@@ -28,7 +28,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The sink in front of a real broker: what only that can show. */
+/** Behaviour of the sink that only a real broker can show. */
 @ResourceLock(SharedBroker.LOCK)
 class KafkaSpanSinkBrokerTest extends SpanSinkKit<KafkaBroker> {
 

@@ -156,7 +156,7 @@ class KafkaSpanSinkTest extends SpanSinkKit<SimulatedKafka> {
                                         > 700);
                 assertThatThrownBy(() -> sink.push(TENANT, large))
                         .isInstanceOf(IngestBackpressureException.class)
-                        .hasMessageContaining("of 1,000 bytes are on their way");
+                        .hasMessageContaining("of 1,000 bytes are already buffered");
             } finally {
                 broker.start();
             }

@@ -58,7 +58,7 @@ class SpanLogSurveyTest {
     void saysThatThereIsNoTopic() {
         SpanLogSurvey survey = survey("nowhere");
         SpanLogStatus status = survey.now();
-        while (!status.problem().orElseThrow().contains("no such topic")) { // a cold client
+        while (!status.problem().orElseThrow().contains("the topic does not exist")) { // a cold client
             status = survey.now();
         }
         assertThat(status.problem().orElseThrow()).contains("nowhere", broker.address());
@@ -109,7 +109,7 @@ class SpanLogSurveyTest {
             while (status.problem().isEmpty()) { // until the last answer is too old
                 status = survey.now();
             }
-            assertThat(status.problem().orElseThrow()).contains("cannot be asked");
+            assertThat(status.problem().orElseThrow()).contains("cannot query the span log");
             assertThat(status.partitions()).isEqualTo(known.partitions());
             assertThat(status.asOf()).isEqualTo(known.asOf());
         } finally {

@@ -39,7 +39,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** What a {@link BucketStore} promises beyond other stores, also on a faulty connection. */
+/**
+ * The guarantees that a {@link BucketStore} adds to those of other stores, also on a faulty
+ * connection.
+ */
 public abstract class BucketStoreContract extends ObjectStoreContract {
 
     /** The part size that stores are opened with. */

@@ -24,9 +24,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The part of the JSON API of Google Cloud Storage that the store uses, written from its reference,
- * in memory. It does what the reference permits and clients tend to forget: listings have short
- * pages and begin with an empty one.
+ * The part of the JSON API of Google Cloud Storage that the store uses, written from its
+ * documentation, in memory. It uses freedoms of the API that clients tend to forget: listings have
+ * short pages and begin with an empty one.
  */
 public final class GcsTestServer {
 

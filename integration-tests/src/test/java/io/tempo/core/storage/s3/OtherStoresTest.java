@@ -40,7 +40,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Servers that want something else than Amazon's do by default. */
+/** Servers whose requirements differ from Amazon's defaults. */
 class OtherStoresTest {
 
     @TempDir private Path directory;

@@ -138,7 +138,7 @@ class S3TlsTest {
                 .hasMessageContaining("junk.pem");
         assertThatThrownBy(() -> use(file("tls_cert_path", "test.crt")))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("belong together");
+                .hasMessageContaining("must both be set");
         assertThatThrownBy(() -> use("tls_cipher_suites: NO_SUCH_SUITE"))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("NO_SUCH_SUITE");

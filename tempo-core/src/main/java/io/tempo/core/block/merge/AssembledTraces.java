@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
  */
 final class AssembledTraces {
 
-    /** Rows between two wanted ones that are read with them, rather than apart. */
+    /** Gaps of up to this many rows are read through, instead of starting another read. */
     private static final int LARGEST_GAP = 64;
 
     private static final int MOST_ROWS_AT_ONCE = 1 << 10;

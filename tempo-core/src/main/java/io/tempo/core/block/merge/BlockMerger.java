@@ -68,8 +68,8 @@ public final class BlockMerger {
      * @param spec of the merged block, with its {@linkplain BlockSpec#withLineage lineage}
      * @param filter selects the traces to drop; null keeps all
      * @param output where the block goes
-     * @param memoryBytes heap that a merge may take, about; with less, row groups get smaller. A
-     *     single trace that needs more takes what it needs
+     * @param memoryBytes the approximate heap limit of a merge; with less, row groups get smaller.
+     *     A single trace that needs more exceeds the limit
      */
     public BlockMerger(BlockSpec spec, DropFilter filter, Output output, long memoryBytes) {
         this.spec = requireNonNull(spec, "spec");
@@ -128,8 +128,8 @@ public final class BlockMerger {
     }
 
     /**
-     * An input whose next row group can be copied as it is: no other has traces among those of it,
-     * and it is not so small that it is better joined with what follows.
+     * An input whose next row group can be copied unchanged: no other input has traces in its id
+     * range, and it is large enough not to be merged with the next.
      */
     private MergeInput apart(List<MergeInput> inputs) throws IOException {
         MergeInput first = null;

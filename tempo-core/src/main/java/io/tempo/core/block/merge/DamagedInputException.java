@@ -14,8 +14,7 @@ public final class DamagedInputException extends IOException {
     private final UUID block;
 
     /**
-     * @param cause says what cannot be read, and why; may be a transient failure of the object
-     *     store
+     * @param cause names the object and the reason; may be a transient failure of the object store
      */
     DamagedInputException(BlockMeta block, IOException cause) {
         super(message(block, cause.getMessage()), cause);

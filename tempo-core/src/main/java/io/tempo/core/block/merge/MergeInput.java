@@ -56,7 +56,7 @@ final class MergeInput {
     }
 
     /**
-     * Makes sure that there is a trace. Has to be called first, and after {@link #next}.
+     * Loads the current trace. Has to be called first, and after {@link #next}.
      *
      * @return false at the end of the block
      */
@@ -191,7 +191,7 @@ final class MergeInput {
         return weight.size(spans[at]);
     }
 
-    /** Heap bytes that merging the trace takes, about. */
+    /** Approximate heap bytes needed to merge the trace. */
     double memoryBytes() {
         return weight.memoryBytes(spans[at]);
     }
@@ -200,7 +200,7 @@ final class MergeInput {
         return spans[at];
     }
 
-    /** Whether the filter drops the trace, if other blocks have nothing of it. */
+    /** Whether the filter drops the trace, provided that no other block has a part of it. */
     boolean isDropped() {
         return dropped != null && dropped.get(at);
     }
@@ -218,7 +218,7 @@ final class MergeInput {
     /**
      * Some rows, in the columns of the merged block.
      *
-     * @param readAheadBytes how much of the file is read at a time, about
+     * @param readAheadBytes the approximate size of each read
      */
     RowSource rows(int group, int from, int to, long readAheadBytes) throws IOException {
         if (hasSameColumns) {

@@ -14,11 +14,11 @@ final class MergePlan {
     /** Approximate heap bytes per span of a trace that is assembled in memory. */
     private static final int BYTES_PER_COPIED_SPAN = 400;
 
-    /** Rows that follow each other in a row group of an input; all of them have a place here. */
+    /** Consecutive rows of an input's row group, all of which are in this plan. */
     static final class Range {
         final MergeInput input;
 
-        /** The input's place among all. */
+        /** The index of the input. */
         final int place;
 
         final int rowGroup;

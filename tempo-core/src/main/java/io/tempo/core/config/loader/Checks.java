@@ -100,7 +100,7 @@ final class Checks {
     /** Why a text cannot be the path of a file, and what to do. */
     static String noPath(String text) {
         return text.indexOf('\0') >= 0
-                ? "expected a path, found a character 0 in it"
+                ? "expected a path, found a NUL character in it"
                 : "the locale's character set, "
                         + System.getProperty("sun.jnu.encoding")
                         + ", cannot write '"
@@ -135,7 +135,7 @@ final class Checks {
         if (flag("query_frontend.mcp_server.enabled")) {
             warn(
                     "query_frontend.mcp_server.enabled",
-                    "is on: whoever asks through a language model hands it the tenant's traces");
+                    "is on: MCP clients pass the tenant's traces to their language model");
         }
     }
 
@@ -222,7 +222,7 @@ final class Checks {
                     path,
                     "is shorter than storage.trace.blocklist_poll, "
                             + shown("storage.trace.blocklist_poll")
-                            + ": blocks may be out of sight for a while");
+                            + ": queries may miss blocks for a while");
         }
     }
 
@@ -257,7 +257,7 @@ final class Checks {
         String schedulers = "backend_scheduler.provider.compaction.compaction.block_retention";
         String workers = "backend_worker.compaction.block_retention";
         if (values.isWrittenAt(schedulers) && !duration(schedulers).equals(duration(workers))) {
-            warn(schedulers, "has no effect: " + workers + " counts, which is " + shown(workers));
+            warn(schedulers, "has no effect: " + workers + " applies instead, which is " + shown(workers));
         }
         if (duration("backend_scheduler.provider.redaction.rescan_delay").compareTo(prune) >= 0) {
             error(
@@ -329,7 +329,7 @@ final class Checks {
             }
         } else if (distributes()
                 && (values.bool("multitenancy_enabled") || values.bool("auth_enabled"))) {
-            warn(receiver, "stays off: its messages cannot name a tenant, so set its key tenant");
+            warn(receiver, "is disabled: its messages cannot name a tenant, so set its key tenant");
         }
     }
 

@@ -167,7 +167,7 @@ public final class ConfigLoader {
         if (overrides.get("defaults") != null) {
             problems.add(
                     new ConfigProblem(
-                            at, "overrides", "limits stand both in defaults and beside it"));
+                            at, "overrides", "limits are set both in defaults and next to it"));
             return root;
         }
         warnings.add(

@@ -41,7 +41,7 @@ final class LimitChecks {
     private void query(String query, String path) {
         try {
             if (TraceQl.parseAndValidate(query).isMetrics()) {
-                problem(path, "expected a query that finds spans, found one of metrics");
+                problem(path, "expected a search query, found a metrics query");
             }
         } catch (TraceQlException e) {
             problem(path, e.getMessage());

@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a command line asks for.
+ * The result of parsing a command line.
  *
- * @param mode what the process is to do
- * @param config what to run with; with {@link Mode#VERSION}, {@link Mode#HELP} and {@link
+ * @param mode the requested action
+ * @param config the configuration; with {@link Mode#VERSION}, {@link Mode#HELP} and {@link
  *     Mode#HEALTH} the file was not read and these are defaults
- * @param warnings what has no effect, or is likely a mistake; each in a line of its own
+ * @param warnings settings that have no effect or are likely mistakes, one line each
  * @param zeroConfig whether no file was given
  * @param expandEnvironment whether files read later are expanded, too
- * @param healthUrl what {@link Mode#HEALTH} asks
+ * @param healthUrl the URL that {@link Mode#HEALTH} probes
  * @param effective every key with its value, for the status page
  * @param positions where each key was written, by its path
  */
@@ -30,22 +30,22 @@ public record LoadedConfig(
         EffectiveConfig effective,
         Map<String, Position> positions) {
 
-    /** What a process is to do. */
+    /** The action that the command line requests. */
     public enum Mode {
         /** Run the target. */
         RUN,
-        /** Check whether the target could start, print what is wrong, and end. */
+        /** Check whether the target could start, print any problems, and exit. */
         VERIFY,
         /** Print the version. */
         VERSION,
         /** Print {@link ConfigLoader#usage}. */
         HELP,
-        /** Ask {@code healthUrl}; 0 if it answers 200, otherwise 1. */
+        /** Probe {@code healthUrl}; exit with 0 if it answers 200, otherwise with 1. */
         HEALTH
     }
 
     /**
-     * What a component says about its configuration, with the place where that was written.
+     * Adds the position in the file to a component's message about its configuration.
      *
      * @param message begins with the path of the key or block that it is about
      */

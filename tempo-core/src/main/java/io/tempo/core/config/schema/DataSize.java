@@ -22,7 +22,7 @@ final class DataSize {
 
     /**
      * @return bytes
-     * @throws IllegalArgumentException saying what is wrong
+     * @throws IllegalArgumentException with the reason
      */
     static long parse(String text) {
         Matcher size = FORM.matcher(text.toLowerCase(Locale.ROOT));
@@ -33,7 +33,7 @@ final class DataSize {
         BigDecimal bytes =
                 new BigDecimal(size.group(1)).multiply(unit.pow(POWERS.get(size.group(2))));
         if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
-            throw new IllegalArgumentException("'" + text + "' is more than any disk has");
+            throw new IllegalArgumentException("'" + text + "' is too large");
         }
         return bytes.longValue();
     }

@@ -19,11 +19,11 @@ public final class Decoder {
                     Map.entry(
                             "compactor",
                             "Tempo 3 has no compactor: see backend_scheduler and backend_worker"),
-                    Map.entry("ingest.enabled", "whether Kafka is used follows from the target"),
+                    Map.entry("ingest.enabled", "the target decides whether Kafka is used"),
                     Map.entry(
                             "query_frontend.search.query_ingesters_until",
                             "use query_backend_after"),
-                    Map.entry("querier.query_live_store", "live-stores are always asked"),
+                    Map.entry("querier.query_live_store", "live-stores are always queried"),
                     Map.entry(
                             "metrics_generator.processor.local_blocks",
                             "Tempo 3 answers metrics queries without it"),

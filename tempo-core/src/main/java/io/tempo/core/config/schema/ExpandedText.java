@@ -5,8 +5,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A document whose references to the environment have been looked up. Each value stands behind a
- * mark until YAML has been read, so that no value is taken for YAML where the document has text.
+ * A document whose environment references are resolved. A placeholder (a mark) replaces each value
+ * until the YAML is parsed, so that the characters of a value are never parsed as YAML where the
+ * document expects text.
  *
  * @param marked the document
  * @param values by the numbers of their marks
@@ -29,8 +30,8 @@ public record ExpandedText(String marked, Marks marks, List<String> values) {
     }
 
     /**
-     * The document with those values as part of it that stand alone in a line and are blocks of
-     * keys or list items themselves.
+     * The document with those values inlined that stand alone on a line and are YAML blocks or list
+     * items.
      */
     ExpandedText withBlocks() {
         if (values.isEmpty()) {

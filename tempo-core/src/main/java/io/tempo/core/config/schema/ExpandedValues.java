@@ -4,17 +4,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decides what plain values with environment variables in them are: text where a key takes text,
- * whatever characters it has; YAML where a key takes numbers, lists or blocks.
+ * Interprets unquoted values that contain environment variables: as text where a key takes text,
+ * whatever their characters, and as YAML where a key takes numbers, lists or blocks.
  */
 public final class ExpandedValues {
 
     private ExpandedValues() {}
 
     /**
-     * A node whose values are decided.
+     * Interprets the values of a node.
      *
-     * @param schema of the node; null for keys that there are not
+     * @param schema of the node; null for unknown keys
      * @throws ConfigException if a block of keys is expected and the value is not YAML
      */
     public static YamlNode decide(YamlNode node, SchemaNode schema) {
@@ -33,7 +33,7 @@ public final class ExpandedValues {
         return entries(mapping, schema.children());
     }
 
-    /** What is written in a value; the node itself if that is not from the environment. */
+    /** Parses a value from the environment as YAML; returns any other node unchanged. */
     public static YamlNode yaml(YamlNode node) {
         return node instanceof YamlNode.Scalar s && s.expanded()
                 ? YamlDocument.parseValue(s.position(), s.text())
@@ -117,7 +117,7 @@ public final class ExpandedValues {
         }
     }
 
-    /** What a list or mapping of this type has. */
+    /** The element type of a list or mapping type. */
     private static ValueType item(ValueType type) {
         return switch (type) {
             case INTS -> ValueType.INT;

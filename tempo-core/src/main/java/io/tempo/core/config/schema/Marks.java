@@ -4,22 +4,23 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Stands for values in a text: YAML takes a mark for letters, whatever is in the value. A mark is
- * {@code open}, two letters that are the value's number, and {@code pad} as often as needed.
+ * Placeholders for values in a text. YAML parses a mark as plain letters, whatever the value
+ * contains. A mark is {@code open}, two letters that encode the value's number, and {@code pad} as
+ * often as needed.
  *
- * @param open a character that is nowhere else
- * @param pad another one
+ * @param open a character that occurs nowhere else
+ * @param pad another such character
  */
 record Marks(char open, char pad) {
 
     private static final char FIRST_PRIVATE = '\uE000';
 
-    /** Letters in a row, of any script. */
+    /** The start of a range of consecutive letters, of any script. */
     private static final char DIGIT_ZERO = '\u4E00';
 
     private static final int BASE = 10_000;
 
-    /** Marks that neither a text nor the values have. */
+    /** Chooses marks that occur neither in the text nor in the values. */
     static Marks notIn(String text, Collection<String> values) {
         char open = unused(FIRST_PRIVATE, text, values);
         return new Marks(open, unused((char) (open + 1), text, values));
@@ -55,7 +56,7 @@ record Marks(char open, char pad) {
         return text.indexOf(open) >= 0;
     }
 
-    /** The text with the values. */
+    /** Replaces the marks in a text with their values. */
     String fill(String text, List<String> values) {
         if (!isIn(text)) {
             return text;

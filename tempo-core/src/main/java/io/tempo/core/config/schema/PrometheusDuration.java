@@ -68,7 +68,7 @@ public final class PrometheusDuration {
         }
         // The reference keeps these as nanoseconds, too.
         if (text.isEmpty() || millis > Long.MAX_VALUE / 1_000_000) {
-            throw invalid(text, text.isEmpty() ? "nothing is written" : "too long");
+            throw invalid(text, text.isEmpty() ? "it is empty" : "too long");
         }
         return Duration.ofMillis(millis);
     }

@@ -192,7 +192,7 @@ public final class YamlDocument {
                 yield new YamlNode.Sequence(at, List.copyOf(items));
             }
             case MappingNode m -> mapping(m, at, depth);
-            default -> throw ConfigException.of(at, "", "an alias that leads nowhere");
+            default -> throw ConfigException.of(at, "", "an undefined YAML alias");
         };
     }
 
@@ -232,7 +232,7 @@ public final class YamlDocument {
                         new ConfigProblem(
                                 keyAt,
                                 key,
-                                "written twice in the same block, first in line " + first.line()));
+                                "duplicate key, first set in line " + first.line()));
                 continue;
             }
             entries.put(

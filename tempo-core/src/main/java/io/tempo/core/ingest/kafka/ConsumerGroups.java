@@ -71,7 +71,7 @@ public final class ConsumerGroups {
         String name = kafka.consumerGroup();
         if (name.contains(PARTITION)) {
             throw new IllegalArgumentException(
-                    "ingest.kafka.consumer_group '%s' has %s: there is one group for all partitions, which its members share out"
+                    "ingest.kafka.consumer_group '%s' must not contain %s: one group is used for all partitions"
                             .formatted(name, PARTITION));
         }
         return !name.isEmpty();

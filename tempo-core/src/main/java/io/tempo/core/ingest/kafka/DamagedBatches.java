@@ -164,7 +164,7 @@ final class DamagedBatches {
 
     private long readableFrom(Consumer<?, ?> probe, TopicPartition partition, Damaged damaged) {
         if (isReadable(probe, partition, damaged.offset)) {
-            LOG.info("{} can be read at offset {} again", partition, damaged.offset);
+            LOG.info("{} is readable again at offset {}", partition, damaged.offset);
             return damaged.offset;
         }
         if (++damaged.tries < UnreadableBatch.TRIES) {

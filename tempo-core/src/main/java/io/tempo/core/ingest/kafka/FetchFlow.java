@@ -9,23 +9,23 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Which partitions a consumer fetches: those whose records are wanted, and are taken as fast as
- * they come. For the thread that polls.
+ * Flow control of a consumer: pauses partitions that are not read, or whose records are not taken
+ * fast enough. Used by the polling thread.
  */
 final class FetchFlow {
 
-    /** Bytes of values at which a partition is not fetched until half of them have been taken. */
+    /** A partition is paused at this many queued bytes, until half of them have been taken. */
     private static final long MOST_QUEUED_OF_ONE = 8 << 20;
 
-    /** The same for all partitions: those that have something queued are not fetched then. */
+    /** The limit for all partitions together; beyond it, those with queued records are paused. */
     private static final long MOST_QUEUED = 64 << 20;
 
     private final Consumer<?, ?> consumer;
     private final DamagedBatches damaged;
 
     /**
-     * Partitions of which the client is to let go what it has fetched. It keeps that while they are
-     * paused, and fails again at what is damaged in it, until it polls them from elsewhere.
+     * Partitions whose prefetched data the client must discard. It keeps that data while they are
+     * paused, and fails again on a corrupt batch in it, until it polls them from another position.
      */
     private final Set<TopicPartition> emptied = new HashSet<>();
 
@@ -34,7 +34,7 @@ final class FetchFlow {
         this.damaged = damaged;
     }
 
-    /** Has the client let go, with the next poll, of what it has fetched of a partition. */
+    /** Makes the client discard a partition's prefetched data at the next poll. */
     void empty(LogPartition partition) {
         TopicPartition name = partition.topicPartition();
         consumer.seekToEnd(Set.of(name));
@@ -47,12 +47,15 @@ final class FetchFlow {
         emptied.clear();
     }
 
-    /** The position of a partition is another than at the last {@link #empty}, or it has gone. */
+    /**
+     * The partition's position has changed since the last {@link #empty}, or it is no longer
+     * assigned.
+     */
     void forget(LogPartition partition) {
         emptied.remove(partition.topicPartition());
     }
 
-    /** Before each poll. */
+    /** Pauses and resumes partitions. Call it before each poll. */
     void pauseAndResume(Collection<LogPartition> partitions) {
         long queued = 0;
         for (LogPartition partition : partitions) {

@@ -113,7 +113,7 @@ final class KafkaConnection implements AutoCloseable {
         String what = problem;
         return what == null
                 ? null
-                : "the span log (topic %s at %s) cannot be written to: %s"
+                : "cannot write to the span log (topic %s at %s): %s"
                         .formatted(kafka.topic(), String.join(",", kafka.address()), what);
     }
 
@@ -236,7 +236,7 @@ final class KafkaConnection implements AutoCloseable {
         } catch (ExecutionException e) {
             problem(describe(e.getCause()));
         } catch (TimeoutException e) {
-            problem("no broker answers");
+            problem("no broker is reachable");
         } catch (RuntimeException e) {
             problem(describe(e.getCause() == null ? e : e.getCause()));
         }
@@ -275,7 +275,7 @@ final class KafkaConnection implements AutoCloseable {
             closed = true;
             last = link;
             link = null;
-            problem = "it is closed";
+            problem = "the connection is closed";
         } finally {
             lock.unlock();
         }

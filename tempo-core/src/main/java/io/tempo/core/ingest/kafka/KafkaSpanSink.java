@@ -131,7 +131,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
             long others = bufferedBytes.addAndGet(-bytes);
             throw refused(
                     Failure.BUFFER_FULL,
-                    "%,d of %,d bytes are on their way to the span log already"
+                    "%,d of %,d bytes are already buffered for the span log"
                             .formatted(others, maxBufferedBytes));
         }
     }
@@ -247,19 +247,19 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
             answered = delivery.await(deadlineNanos);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw refused(Failure.CANCELED, "the request was cancelled on its way to the span log");
+            throw refused(Failure.CANCELED, "the request was cancelled while it was being written to the span log");
         }
         Exception failure = delivery.failure();
         if (failure != null) {
             connection.failed(link, failure);
             throw refused(
                     Failure.of(failure),
-                    "the span log did not take the spans: " + describe(failure));
+                    "writing to the span log failed: " + describe(failure));
         }
         if (!answered) {
             throw refused(
                     Failure.TIMEOUT,
-                    "the span log did not answer within "
+                    "the span log did not acknowledge the spans within "
                             + kafka.writeTimeout().toMillis()
                             + " ms");
         }

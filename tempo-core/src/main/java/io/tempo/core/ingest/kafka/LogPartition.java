@@ -10,10 +10,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A partition of the span log while it is this process's, with the records that were fetched and
- * not taken yet. The {@link SpanLogReader} adds records on its thread; one thread at a time, which
- * may be another, takes them. If the partition goes and comes back, or has to be read anew, that is
- * another object.
+ * An assigned partition of the span log, with its queue of fetched records. The {@link
+ * SpanLogReader} adds records on its thread; one thread at a time, possibly another, takes them. A
+ * partition that is reassigned or read again gets a new object.
  */
 public final class LogPartition {
 
@@ -30,7 +29,7 @@ public final class LogPartition {
     /** Offset of the next record to be queued, if it is read. */
     private long next;
 
-    /** Where batches were given up that cannot be read, and where the log can be read again. */
+    /** The offset ranges of unreadable batches that were skipped. */
     private final Map<Long, Long> gaps = new HashMap<>();
 
     private volatile boolean owned = true;
@@ -40,27 +39,27 @@ public final class LogPartition {
         this.partition = partition;
     }
 
-    /** Its number. */
+    /** The partition number. */
     public int number() {
         return partition.partition();
     }
 
-    /** The topic, and its number. */
+    /** The topic and the partition number. */
     public TopicPartition topicPartition() {
         return partition;
     }
 
-    /** Whether it is still this process's, and the log the same. */
+    /** Whether it is still assigned, and the topic has not been recreated. */
     public boolean isOwned() {
         return owned;
     }
 
-    /** How far its records were taken, and how much may be missing. */
+    /** The consumed offset and the lag. */
     public ReadProgress progress() {
         return progress;
     }
 
-    /** What this process has committed of it; -1 if it has not. */
+    /** The offset that this process last committed; -1 if there is none. */
     public long committed() {
         return committed;
     }
@@ -71,14 +70,14 @@ public final class LogPartition {
 
     // ---- records ----
 
-    /** The next record, which stays the next; null if none was fetched. */
+    /** The next record, without removing it; null if the queue is empty. */
     public ConsumerRecord<byte[], byte[]> peek() {
         synchronized (queue) {
             return queue.peek();
         }
     }
 
-    /** Takes the record that {@link #peek} gave. */
+    /** Removes the record that {@link #peek} returned. */
     public void take() {
         ConsumerRecord<byte[], byte[]> taken;
         synchronized (queue) {

@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Where the span log begins and ends, and which record is the first of a time. Methods block while
- * Kafka is asked, and throw what its consumers throw. For the thread of the consumer.
+ * Looks up offsets of the span log: its start, its end, and by timestamp. Methods block, and throw
+ * the exceptions of Kafka's consumer. Used by the consumer's thread.
  */
 public final class LogTimes {
 
@@ -29,8 +29,8 @@ public final class LogTimes {
     private final Supplier<? extends Consumer<?, ?>> others;
 
     /**
-     * @param consumer is asked, and keeps its positions
-     * @param others makes consumers without a group, which read and are closed
+     * @param consumer used for the lookups; its positions do not change
+     * @param others creates temporary consumers without a group
      */
     public LogTimes(Consumer<?, ?> consumer, Supplier<? extends Consumer<?, ?>> others) {
         this.consumer = consumer;
@@ -70,18 +70,18 @@ public final class LogTimes {
     }
 
     /**
-     * The answer to where the first record of a time or later is.
+     * The result of a lookup by timestamp.
      *
      * @param record null if there is none
-     * @param failed whether Kafka could not tell
+     * @param failed whether the lookup failed
      */
     record Found(OffsetAndTimestamp record, boolean failed) {}
 
     /**
      * Looks for the first record of a time or later. A broker fails at this if the first batch with
-     * such a record is damaged ({@link UnreadableBatch}), and the client asks it again until its
-     * time is up. Redpanda before 25.2 does not look into compressed batches, and names the first
-     * record of the batch though that may be older; then the batch is read.
+     * such a record is damaged ({@link UnreadableBatch}), and the client retries until it times
+     * out. Redpanda before 25.2 does not look into compressed batches, and names the first record
+     * of the batch though that may be older; then the batch is read.
      */
     Found find(TopicPartition partition, long unixMillis) {
         long wanted = Math.max(0, unixMillis);
@@ -114,7 +114,7 @@ public final class LogTimes {
                 }
                 if (System.nanoTime() - deadline > 0) {
                     throw new TimeoutException(
-                            "no record of %d was found in time in %s from offset %d on"
+                            "timed out looking for a record with timestamp %d in %s from offset %d"
                                     .formatted(unixMillis, partition, from));
                 }
             }

@@ -13,8 +13,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Which partitions of the span log are this process's: those that its consumer group gives it while
- * it polls, or those that it was told. Used by one thread, but for {@link #isKnown}.
+ * The partitions of the span log that this process reads: assigned by its consumer group during
+ * polls, or configured. Used by one thread, except for {@link #isKnown}.
  */
 final class PartitionAssignment {
 
@@ -26,7 +26,7 @@ final class PartitionAssignment {
     private final java.util.function.Consumer<LogPartition> gone;
     private final Map<Integer, LogPartition> partitions = new TreeMap<>();
 
-    /** Set with the assignment; before that there is nothing to tell. */
+    /** Null before the first assignment. */
     private SpanLogListener listener;
 
     /** The partitions that are to be read, if no group assigns them. */
@@ -36,8 +36,8 @@ final class PartitionAssignment {
     private volatile boolean known;
 
     /**
-     * @param beforeRevoked is told of partitions that go to another member, in time to commit
-     * @param gone is told of each partition that is not read on, for whatever reason
+     * @param beforeRevoked called for revoked partitions, in time to commit
+     * @param gone called for each partition that is no longer read, for any reason
      */
     PartitionAssignment(
             Consumer<?, ?> consumer,
@@ -66,17 +66,17 @@ final class PartitionAssignment {
         return listener;
     }
 
-    /** Whether the partitions are an answer, even if there are none; from any thread. */
+    /** Whether an assignment has been received, even an empty one. Thread-safe. */
     boolean isKnown() {
         return known;
     }
 
-    /** By number; those of now. */
+    /** The current partitions, by number. */
     Collection<LogPartition> partitions() {
         return List.copyOf(partitions.values());
     }
 
-    /** Those of these names that are this process's. */
+    /** The assigned partitions among these. */
     List<LogPartition> known(Collection<TopicPartition> names) {
         return names.stream()
                 .map(name -> partitions.get(name.partition()))
@@ -84,7 +84,7 @@ final class PartitionAssignment {
                 .toList();
     }
 
-    /** Looks whether partitions exist now that were to be read, and did not. */
+    /** Checks whether configured partitions that were missing exist now. */
     void update() {
         if (partitions.size() == fixed.size() || fixed.isEmpty()) {
             return;
@@ -138,7 +138,7 @@ final class PartitionAssignment {
     private void begin(Collection<TopicPartition> which) {
         consumer.pause(which);
         for (TopicPartition name : which) {
-            // Somewhere: what was committed does not matter, and may be gone.
+            // Any position will do: the committed offset is irrelevant, and may be out of range.
             consumer.seek(name, 0);
             LogPartition partition = new LogPartition(name);
             partitions.put(name.partition(), partition);
@@ -160,7 +160,7 @@ final class PartitionAssignment {
         begin(which);
     }
 
-    /** No partition is this process's any more. */
+    /** Drops all partitions. */
     void end() {
         drop(partitions().stream().map(LogPartition::topicPartition).toList());
     }

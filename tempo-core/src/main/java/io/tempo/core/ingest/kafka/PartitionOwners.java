@@ -44,7 +44,7 @@ public final class PartitionOwners implements AutoCloseable {
     private boolean doubtful;
     private boolean closed;
     private volatile PartitionOwnership ownership = PartitionOwnership.UNKNOWN;
-    private volatile String problem = "Kafka has not been asked yet";
+    private volatile String problem = "Kafka has not been queried yet";
 
     /** As last described; only for the refresher. */
     private LiveStoreGroups groups = LiveStoreGroups.NONE;
@@ -81,7 +81,7 @@ public final class PartitionOwners implements AutoCloseable {
         return what == null
                 ? Optional.empty()
                 : Optional.of(
-                        "the live-stores' partitions of %s at %s are not known: %s"
+                        "cannot find the live-stores' partitions of %s at %s: %s"
                                 .formatted(kafka.topic(), String.join(",", kafka.address()), what));
     }
 
@@ -111,7 +111,7 @@ public final class PartitionOwners implements AutoCloseable {
                 } catch (ExecutionException | KafkaException e) {
                     problem(e.getCause() == null ? e : e.getCause());
                 } catch (TimeoutException e) {
-                    problem("no broker answers");
+                    problem("no broker is reachable");
                 } finally {
                     if (admin != null) {
                         // Not waiting for what nobody answers.

@@ -4,16 +4,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Up to which size records are packed: as configured, or smaller for some minutes after the topic
- * has refused one, so that not each push has to find out anew. Brokers limit compressed batches and
- * do not say how much they take; a limit that was raised is noticed when the minutes are over.
- * Thread-safe.
+ * The size up to which records are packed: the configured size, or a smaller one for a few minutes
+ * after the topic has refused a record, so that later pushes do not fail the same way. Brokers
+ * limit compressed batches without reporting the limit; a raised limit is noticed after those
+ * minutes. Thread-safe.
  */
 final class RecordPacking {
 
     static final long REMEMBERED_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** Records are not packed smaller for what one push ran into. */
+    /** The lower bound, so that one unusual push cannot make all records tiny. */
     private static final int LEAST_BYTES = 64 << 10;
 
     private final int configured;
@@ -39,7 +39,7 @@ final class RecordPacking {
         return learned;
     }
 
-    /** The topic did not take a value of this size. */
+    /** Records that the topic refused a value of this size. */
     synchronized void refused(int bytes) {
         int smaller = Math.max(LEAST_BYTES, bytes / 2);
         if (smaller < bytes()) {

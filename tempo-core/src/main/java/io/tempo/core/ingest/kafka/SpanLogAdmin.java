@@ -32,9 +32,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Asks Kafka about the span log: its topic, where partitions begin and end, and its consumer
- * groups. Methods block until there is an answer, and throw what Kafka's clients throw: a {@link
- * RetriableException} where another attempt may help. Thread-safe.
+ * Queries Kafka about the span log: its topic, the offsets of partitions, and its consumer groups.
+ * Methods block, and throw the exceptions of Kafka's clients: a {@link RetriableException} where a
+ * retry may help. Thread-safe.
  */
 public final class SpanLogAdmin implements AutoCloseable {
 
@@ -50,22 +50,22 @@ public final class SpanLogAdmin implements AutoCloseable {
     private boolean closed;
     private volatile SpanLogTopic topic;
 
-    /** Connects with the first question. */
+    /** Connects on first use. */
     public SpanLogAdmin(IngestConfig.Kafka kafka, KafkaClients clients) {
         this.kafka = kafka;
         this.clients = clients;
     }
 
-    /** Is told the offsets of partitions as they are answered. */
+    /** Receives the offsets of partitions as they arrive. */
     @FunctionalInterface
     public interface Offsets {
         void accept(int partition, long offset);
     }
 
-    /** Made when it is needed first: it cannot be while the brokers' names are not known. */
+    /** Created on first use, because that fails while the brokers' names do not resolve. */
     private synchronized Admin admin() {
         if (closed) {
-            throw new KafkaException("it is closed");
+            throw new KafkaException("the admin client is closed");
         }
         if (admin == null) {
             admin = clients.admin(KafkaClientSettings.admin(kafka, ANSWER));
@@ -73,7 +73,7 @@ public final class SpanLogAdmin implements AutoCloseable {
         return admin;
     }
 
-    /** The next question goes to the addresses that are configured: brokers may have moved. */
+    /** Makes the next call start from the configured addresses, because brokers may have moved. */
     private synchronized void renew() {
         if (admin != null && !closed) {
             admin.close(Duration.ZERO);
@@ -83,12 +83,12 @@ public final class SpanLogAdmin implements AutoCloseable {
 
     // ---- the topic ----
 
-    /** Makes sure that there is a topic; see {@link SpanLogTopic#ensure}. */
+    /** Creates the topic if it is missing; see {@link SpanLogTopic#ensure}. */
     public SpanLogTopic ensureTopic() throws InterruptedException {
         return topic(SpanLogTopic::ensure);
     }
 
-    /** Asks for the topic. */
+    /** Describes the topic. */
     public SpanLogTopic askTopic() throws InterruptedException {
         return topic(SpanLogTopic::find);
     }
@@ -113,8 +113,8 @@ public final class SpanLogAdmin implements AutoCloseable {
     }
 
     /**
-     * The id that the topic had when it was last asked for; null if it never was. It is another one
-     * after the topic was deleted and made anew.
+     * The topic's id at the last lookup; null before the first. It changes when the topic is
+     * recreated.
      */
     public Uuid topic() {
         SpanLogTopic known = topic;
@@ -142,7 +142,7 @@ public final class SpanLogAdmin implements AutoCloseable {
     }
 
     /**
-     * As {@link #ends}, but tells each offset as soon as it is known, on any thread: a partition
+     * As {@link #ends}, but reports each offset as soon as it is known, on any thread: a partition
      * without a leader delays no other.
      */
     public void tellEnds(Collection<Integer> partitions, Offsets answers)
@@ -211,8 +211,8 @@ public final class SpanLogAdmin implements AutoCloseable {
     // ---- groups ----
 
     /**
-     * What a group has committed of the span log; nothing if there is no such group. Asked again
-     * and again, so what is late is not waited for.
+     * A group's committed offsets; empty if there is no such group. Callers poll this, so its
+     * timeout is short.
      */
     public Map<Integer, OffsetAndMetadata> committed(String group) throws InterruptedException {
         Map<TopicPartition, OffsetAndMetadata> committed;
@@ -234,7 +234,7 @@ public final class SpanLogAdmin implements AutoCloseable {
         return offsets;
     }
 
-    /** Who is a member of a group; nobody if there is no such group. */
+    /** The members of a group; empty if there is no such group. */
     public Collection<MemberDescription> members(String group) throws InterruptedException {
         return describe(group).map(ConsumerGroupDescription::members).orElse(List.of());
     }
@@ -253,8 +253,8 @@ public final class SpanLogAdmin implements AutoCloseable {
     }
 
     /**
-     * Partitions that no member of a group has; none while members come and go, or if there is no
-     * such group.
+     * Partitions that are assigned to no member; empty during a rebalance, or if there is no such
+     * group.
      */
     Set<Integer> ownerless(String group) throws InterruptedException {
         ConsumerGroupDescription described = describe(group).orElse(null);
@@ -274,7 +274,7 @@ public final class SpanLogAdmin implements AutoCloseable {
         return ownerless;
     }
 
-    /** Ends the static membership of an instance, whether it lives or not. */
+    /** Removes the static membership of an instance, whether or not it is running. */
     public void removeMember(String group, String instance) throws InterruptedException {
         try {
             get(
@@ -285,7 +285,7 @@ public final class SpanLogAdmin implements AutoCloseable {
                             .all(),
                     ANSWER);
         } catch (GroupIdNotFoundException e) {
-            // then it is no member
+            // it is not a member
         }
     }
 
@@ -304,7 +304,7 @@ public final class SpanLogAdmin implements AutoCloseable {
     }
 
     private static KafkaException noAnswer(TimeoutException e) {
-        return new org.apache.kafka.common.errors.TimeoutException("no broker answers", e);
+        return new org.apache.kafka.common.errors.TimeoutException("no broker is reachable", e);
     }
 
     private static KafkaException failure(ExecutionException e) {
@@ -313,7 +313,7 @@ public final class SpanLogAdmin implements AutoCloseable {
                 : new KafkaException(e.getCause());
     }
 
-    /** Does not wait for what nobody answers. */
+    /** Does not wait for pending calls. */
     @Override
     public synchronized void close() {
         closed = true;

@@ -9,8 +9,8 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * Decodes the records of the span log in their order. One that cannot be decoded is counted, told
- * and left out: waiting would not make it better. For one thread.
+ * Decodes the records of the span log in order. An undecodable record is counted, logged and
+ * skipped, because a retry would not help. Not thread-safe.
  */
 public final class SpanLogDecoder {
 
@@ -22,14 +22,14 @@ public final class SpanLogDecoder {
     /**
      * Decodes records as distributors write them.
      *
-     * @param unreadable is told of records that are left out; may be shared
+     * @param unreadable reports skipped records; may be shared
      */
     public SpanLogDecoder(UnreadableRecords unreadable) {
         this(unreadable, false);
     }
 
     /**
-     * @param unreadable is told of records that are left out; may be shared
+     * @param unreadable reports skipped records; may be shared
      * @param otlp whether values are OTLP's TracesData, as OpenTelemetry's collector writes them,
      *     with or without a tenant as key
      */

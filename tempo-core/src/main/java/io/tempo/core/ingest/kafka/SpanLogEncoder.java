@@ -176,8 +176,7 @@ final class SpanLogEncoder {
                             + traces.id(trace)
                             + " has "
                             + traces.encodedSize(trace, span, span + 1)
-                            + " bytes with its resource and scope, but a record of the span log"
-                            + " takes at most "
+                            + " bytes with its resource and scope, but a record of the span log holds at most "
                             + maxRecordBytes;
         }
     }

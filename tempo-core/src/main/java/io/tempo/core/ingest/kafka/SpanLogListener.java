@@ -3,30 +3,30 @@ package io.tempo.core.ingest.kafka;
 import java.time.Duration;
 
 /**
- * Told of the partitions of a {@link SpanLogReader}, on the thread that uses it, while it polls or
- * closes.
+ * Receives the partition events of a {@link SpanLogReader}, on the reader's thread, during a poll
+ * or close.
  */
 public interface SpanLogListener {
 
     /**
-     * A partition is this process's now, or is to be read anew. Nothing is read of it before {@link
+     * A partition was assigned, or must be read again. Nothing is read from it until {@link
      * SpanLogReader#read} is called, now or later.
      */
     void assigned(LogPartition partition);
 
     /**
-     * A partition is not this process's any more, or another one of the same name. When this
-     * returns, nobody may take records of it.
+     * A partition was revoked or lost, or its topic was recreated. No records of it may be taken
+     * after this returns.
      */
     void revoked(LogPartition partition);
 
     /**
      * A batch could not be read.
      *
-     * @param again when it is tried again
+     * @param again when it will be retried
      */
     default void unreadable(LogPartition partition, long offset, Duration again) {}
 
-    /** A partition can be read on after {@link #unreadable}. */
+    /** A partition is readable again after {@link #unreadable}. */
     default void readable(LogPartition partition) {}
 }

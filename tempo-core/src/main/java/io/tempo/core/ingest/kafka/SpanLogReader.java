@@ -31,25 +31,24 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reads partitions of the span log for one component: those that its consumer group gives it, or
- * those that it is told. The component says from where a partition is read, takes records from its
- * {@link LogPartition}, and commits.
+ * Reads partitions of the span log for one component, assigned by its consumer group or configured.
+ * The component chooses the start offset, takes records from a {@link LogPartition}, and commits.
  *
- * <p>What may go wrong with one partition harms no other: one without a leader gives nothing; a
- * batch that is damaged on a broker's disk is tried for some minutes and then left out; one that
- * the component does not empty is not fetched. A topic that was deleted and made anew is told as
- * partitions that go and come.
+ * <p>A problem with one partition does not affect the others: a partition without a leader returns
+ * nothing; a batch that is corrupt on a broker's disk is retried for a few minutes and then
+ * skipped; a partition whose queue is full is paused. A recreated topic is reported as partitions
+ * that are removed and assigned again.
  *
- * <p>Used by one thread, but for {@link #wakeup} and {@link #joined}. Methods throw what Kafka's
- * consumers throw.
+ * <p>Used by one thread, except for {@link #wakeup} and {@link #joined}. Methods throw the
+ * exceptions of Kafka's consumer.
  */
 public final class SpanLogReader implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SpanLogReader.class);
 
     /**
-     * What is committed of an idle partition is committed again after this time: brokers forget
-     * offsets, after a week by default ({@code offsets.retention.minutes}).
+     * The offset of an idle partition is committed again after this time: brokers forget offsets,
+     * after a week by default ({@code offsets.retention.minutes}).
      */
     static final Duration COMMIT_AGAIN = Duration.ofHours(12);
 
@@ -76,14 +75,16 @@ public final class SpanLogReader implements AutoCloseable {
     private Set<Integer> ownerless = Set.of();
     private volatile boolean rebalance;
 
-    /** What is being read; null if that is not known. */
+    /** The id of the topic being read; null if it is not known. */
     private Uuid topicId;
 
     /** How a membership of the group ends. */
     public enum Leave {
-        /** Others get the partitions at once. */
+        /** The partitions are reassigned at once. */
         AT_ONCE(GroupMembershipOperation.LEAVE_GROUP),
-        /** Others get them if this member is not back in time. */
+        /**
+         * The partitions are reassigned if this member does not return within the session timeout.
+         */
         IF_NOT_BACK(GroupMembershipOperation.REMAIN_IN_GROUP);
 
         private final GroupMembershipOperation operation;
@@ -94,10 +95,10 @@ public final class SpanLogReader implements AutoCloseable {
     }
 
     /**
-     * @param consumer without a policy where to begin ({@code auto.offset.reset=none}); it is
-     *     closed with this
-     * @param admin is asked for nothing here, but what it was told of the topic counts
-     * @param unreadable counts records that are given up with a damaged batch
+     * @param consumer without an offset reset policy ({@code auto.offset.reset=none}); closed with
+     *     this reader
+     * @param admin supplies the last known topic id
+     * @param unreadable counts the records that are skipped with a corrupt batch
      */
     public SpanLogReader(
             IngestConfig.Kafka kafka,
@@ -117,14 +118,14 @@ public final class SpanLogReader implements AutoCloseable {
         this.topicId = admin.topic();
     }
 
-    // ---- which partitions ----
+    // ---- assignment ----
 
     /** Reads the partitions that the consumer's group gives this member. */
     public void join(SpanLogListener listener) {
         assignment.join(listener);
     }
 
-    /** Reads these partitions, as far as they exist, whoever else does. */
+    /** Reads those of these partitions that exist, without a group assignment. */
     public void assign(List<Integer> wanted, SpanLogListener listener) {
         assignment.assign(wanted, listener);
     }
@@ -134,20 +135,19 @@ public final class SpanLogReader implements AutoCloseable {
         flow.forget(gone);
     }
 
-    /** Whether it is known which partitions are this process's; from any thread. */
+    /** Whether an assignment has been received. Thread-safe. */
     public boolean joined() {
         return assignment.isKnown();
     }
 
     /**
-     * Forgets partitions, and tells them as new: the offsets that are known of them mean nothing
-     * any more.
+     * Drops partitions and reports them as newly assigned, because their known offsets are invalid.
      */
     public void beginAnew(Collection<TopicPartition> which) {
         assignment.beginAnew(which);
     }
 
-    /** Where the topic was deleted and made again, the same offsets are of other records. */
+    /** In a recreated topic, the same offsets belong to other records. */
     private void beginAnewInAnotherTopic() {
         Uuid now = admin.topic();
         if (!Objects.equals(now, topicId)) {
@@ -157,16 +157,14 @@ public final class SpanLogReader implements AutoCloseable {
         }
     }
 
-    /** Asks Kafka whether the topic is still that of this process's partitions. */
+    /** Checks whether the topic has been recreated. */
     public boolean isSameTopic() throws InterruptedException {
         return admin.askTopic().id().equals(topicId);
     }
 
     // ---- reading ----
 
-    /**
-     * Reads a partition from a position on. What was fetched of it is kept if it continues there.
-     */
+    /** Reads a partition from an offset. Queued records are kept if they continue there. */
     public void read(LogPartition partition, OffsetAndMetadata from) {
         if (!partition.isAt(from.offset())) {
             consumer.seek(partition.topicPartition(), from);
@@ -175,7 +173,7 @@ public final class SpanLogReader implements AutoCloseable {
         }
     }
 
-    /** Reads no more of a partition, and lets go of what was fetched. */
+    /** Stops reading a partition, and discards its queued records. */
     public void release(LogPartition partition) {
         if (partition.isReading()) {
             partition.stop();
@@ -183,22 +181,18 @@ public final class SpanLogReader implements AutoCloseable {
         }
     }
 
-    /**
-     * Whether a partition waits since what comes next cannot be read: a damaged batch, which
-     * another replica may have whole.
-     */
+    /** Whether a partition is blocked by a corrupt batch, which another replica may have intact. */
     public boolean isStuck(LogPartition partition) {
         return damaged.isWaiting(partition);
     }
 
     /**
-     * Fetches records for the partitions that are read, and tells the group that this member is
-     * there.
+     * Fetches records for the partitions being read, and keeps the group membership alive.
      *
      * @param most how long to wait for a record
-     * @throws OffsetOutOfRangeException if what was to be read next of some partitions is not there
-     *     any more; the others can be read on
-     * @throws KafkaException if the consumer is of no more use
+     * @throws OffsetOutOfRangeException if the next records of some partitions no longer exist; the
+     *     other partitions can still be read
+     * @throws KafkaException if the consumer has failed permanently
      */
     public void poll(Duration most) {
         beginAnewInAnotherTopic();
@@ -229,7 +223,8 @@ public final class SpanLogReader implements AutoCloseable {
             if (lost.stream().anyMatch(LogPartition::isReading)) {
                 throw e;
             }
-            return ConsumerRecords.empty(); // where nothing is to be read, nothing is missing
+            return ConsumerRecords
+                    .empty(); // a partition that is not being read cannot miss records
         } catch (KafkaException e) {
             if (!UnreadableBatch.isOne(e)) {
                 throw e;
@@ -268,14 +263,14 @@ public final class SpanLogReader implements AutoCloseable {
         consumer.wakeup();
     }
 
-    // ---- questions ----
+    // ---- lookups ----
 
     /**
-     * Looks whether all partitions have an owner in the group. One that has none twice in a row is
-     * nobody's for good: a static member that crashes after it has given a partition up, and is
-     * back before its session ends, keeps the group from sharing that out (Kafka 4.3). Then the
-     * next poll has the group share out its partitions anew. To be called now and then, by one
-     * thread, whichever it is; Kafka is asked every ten seconds at most.
+     * Checks that every partition has an owner in the group, and forces a rebalance at the next
+     * poll if one has none twice in a row. That state is permanent otherwise: a static member that
+     * crashes after revoking a partition, and returns within its session, keeps the group from
+     * reassigning it (Kafka 4.3). Call it periodically from any one thread; Kafka is queried at
+     * most every ten seconds.
      */
     public void lookForOwners(String group) throws InterruptedException {
         Instant now = clock.instant();
@@ -299,7 +294,7 @@ public final class SpanLogReader implements AutoCloseable {
         }
     }
 
-    /** Whether there is a broker to ask about a partition, as far as is known already. */
+    /** Whether a partition has a leader, according to cached metadata. */
     public boolean hasLeader(LogPartition partition) {
         try {
             for (PartitionInfo known : consumer.partitionsFor(topic)) {
@@ -313,14 +308,14 @@ public final class SpanLogReader implements AutoCloseable {
         return false;
     }
 
-    /** Whether all records of a partition have been taken that are in the log now; asks Kafka. */
+    /** Whether a partition has been consumed up to its current end. Queries Kafka. */
     public boolean isAtEnd(LogPartition partition) {
         TopicPartition name = partition.topicPartition();
         return partition.isEmpty()
                 && consumer.position(name) >= consumer.endOffsets(Set.of(name)).get(name);
     }
 
-    /** Offset after the last record that was taken, and after what else is not a record. */
+    /** The offset after the last record taken, and after any control records that follow it. */
     public long nextOffset(LogPartition partition) {
         ConsumerRecord<byte[], byte[]> next = partition.peek();
         return next == null ? consumer.position(partition.topicPartition()) : next.offset();
@@ -333,7 +328,7 @@ public final class SpanLogReader implements AutoCloseable {
 
     // ---- commits ----
 
-    /** Commits, that often, up to where the records of each partition have been taken. */
+    /** Enables periodic commits of the consumed offsets. */
     public void commitTakenEvery(Duration interval) {
         taken = Optional.of(new TakenOffsets(consumer, interval, clock));
     }
@@ -342,18 +337,18 @@ public final class SpanLogReader implements AutoCloseable {
         taken.ifPresent(offsets -> offsets.commitNow(partitions));
     }
 
-    /** What the group has committed of a partition; null if nothing was. */
+    /** The group's committed offset of a partition; null if there is none. */
     public OffsetAndMetadata committed(LogPartition partition) {
         TopicPartition name = partition.topicPartition();
         return consumer.committed(Set.of(name)).get(name);
     }
 
     /**
-     * Commits once more what the group has committed of a partition, word for word, if that was
-     * long ago: brokers forget it after a while. Does nothing if there is nothing committed.
+     * Repeats the group's last commit of a partition unchanged if it is old, because brokers expire
+     * offsets. Does nothing if there is no commit.
      *
-     * @param lastCommit when that was
-     * @return when it was committed now
+     * @param lastCommit the time of the last commit
+     * @return the time of the newest commit
      * @throws CommitFailedException as {@link #commit}
      */
     public Instant keepCommitted(LogPartition partition, Instant lastCommit) {
@@ -369,9 +364,9 @@ public final class SpanLogReader implements AutoCloseable {
     }
 
     /**
-     * Commits, and returns when that is safe, also while members come and go.
+     * Commits synchronously, also during a rebalance.
      *
-     * @throws CommitFailedException if the partition has gone to another member
+     * @throws CommitFailedException if the partition was reassigned to another member
      */
     public void commit(LogPartition partition, OffsetAndMetadata offset) {
         Instant deadline = clock.instant().plus(REBALANCE);
@@ -384,10 +379,11 @@ public final class SpanLogReader implements AutoCloseable {
                 if (clock.instant().isAfter(deadline)) {
                     throw e;
                 }
-                // It takes part in the rebalance, and ends it, while it polls.
+                // The consumer completes the rebalance during a poll.
                 poll(REBALANCE_POLL);
                 if (!partition.isOwned()) {
-                    // Its owner may have committed more by now, which must not be taken back.
+                    // The new owner may have committed a later offset, which must not be
+                    // overwritten.
                     throw new CommitFailedException(
                             "partition %d was reassigned in a rebalance; its new owner will commit"
                                     .formatted(partition.number()));
@@ -396,9 +392,9 @@ public final class SpanLogReader implements AutoCloseable {
         }
     }
 
-    // ---- the end ----
+    // ---- shutdown ----
 
-    /** Commits what was taken, if that is to be, and ends the membership. */
+    /** Commits the consumed offsets if commits are enabled, and ends the membership. */
     public void close(Leave leave) {
         try {
             commitTaken(assignment.partitions());
@@ -407,7 +403,7 @@ public final class SpanLogReader implements AutoCloseable {
         }
     }
 
-    /** Ends the membership as it is. */
+    /** Ends the membership without a commit. */
     public void abandon(Leave leave) {
         try {
             consumer.close(

@@ -88,7 +88,7 @@ public final class SpanLogSurvey {
         } catch (ExecutionException | KafkaException e) {
             return without(SpanLogTopic.describe(e.getCause() == null ? e : e.getCause()));
         } catch (TimeoutException e) {
-            return without("no broker answers");
+            return without("no broker is reachable");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return without("interrupted");
@@ -101,7 +101,7 @@ public final class SpanLogSurvey {
 
     private SpanLogStatus without(String problem) {
         return last.with(
-                "the span log (topic %s at %s) cannot be asked: %s"
+                "cannot query the span log (topic %s at %s): %s"
                         .formatted(kafka.topic(), String.join(",", kafka.address()), problem));
     }
 

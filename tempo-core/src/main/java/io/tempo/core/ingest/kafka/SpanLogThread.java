@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The thread on which a component reads the span log. It makes sure that there is a topic, lets the
- * component connect and work, and begins again a second later if that fails, until it is closed.
- * What is in the way is logged once, and told to whoever asks. Thread-safe.
+ * The thread on which a component reads the span log. It ensures that the topic exists, runs the
+ * component's work, and restarts it a second after a failure, until it is closed. Each new problem
+ * is logged once and reported for readiness. Thread-safe.
  */
 public final class SpanLogThread implements AutoCloseable {
 
@@ -30,22 +30,22 @@ public final class SpanLogThread implements AutoCloseable {
     private final Component component;
     private final Thread thread;
     private volatile boolean stopping;
-    private volatile String problem = "it has not been started";
+    private volatile String problem = "the reader has not started";
 
-    /** What a component does on the thread. */
+    /** The work of a component on this thread. */
     public interface Component {
 
         /**
          * Connects, calls {@link SpanLogThread#connected}, and works until {@link
          * SpanLogThread#isStopping}.
          *
-         * @throws KafkaException if the connections are of no more use
+         * @throws KafkaException if the connections have failed permanently
          */
         void run(SpanLogTopic topic) throws InterruptedException;
 
         /**
-         * Another process has joined the consumer group under this one's name, which now takes
-         * nothing from this one.
+         * Called when this member is fenced: another process has joined the group under the same
+         * name.
          *
          * @return whether to connect again; otherwise the thread ends
          */
@@ -64,13 +64,13 @@ public final class SpanLogThread implements AutoCloseable {
         this.thread = Thread.ofPlatform().daemon().name(name).unstarted(this::run);
     }
 
-    /** Begins to work; Kafka need not be there yet. */
+    /** Starts the thread; Kafka need not be reachable yet. */
     public void start() {
-        problem = "it is not connected yet";
+        problem = "not connected yet";
         thread.start();
     }
 
-    /** Whether the component is to end its work. */
+    /** Whether the component should stop. */
     public boolean isStopping() {
         return stopping;
     }
@@ -86,12 +86,12 @@ public final class SpanLogThread implements AutoCloseable {
         return reason == null
                 ? Optional.empty()
                 : Optional.of(
-                        "the span log (topic %s at %s) cannot be read: %s"
+                        "cannot read the span log (topic %s at %s): %s"
                                 .formatted(
                                         kafka.topic(), String.join(",", kafka.address()), reason));
     }
 
-    /** Sets what is in the way, and logs it if that is new. */
+    /** Sets the current problem, and logs it if it is new. */
     public void problem(String what) {
         problem(what, null);
     }
@@ -111,14 +111,14 @@ public final class SpanLogThread implements AutoCloseable {
             } catch (InterruptedException | InterruptException e) {
                 return;
             } catch (WakeupException e) {
-                LOG.debug("told to stop", e);
+                LOG.debug("woken up to stop", e);
             } catch (FencedInstanceIdException e) {
                 goOn = isToGoOn();
             } catch (KafkaException e) {
-                // Of what Kafka says, the stack tells nothing more.
+                // The stack trace of a Kafka exception adds nothing to its message.
                 problem(describe(e), null);
             } catch (RuntimeException | Error e) {
-                problem(describe(e), e); // it would end in silence otherwise
+                problem(describe(e), e); // the thread would die silently otherwise
             }
             if (goOn) {
                 pause();
@@ -160,10 +160,10 @@ public final class SpanLogThread implements AutoCloseable {
     }
 
     /**
-     * Lets the component end its work.
+     * Stops the component.
      *
-     * @param finish how long that may take at most
-     * @param wakeup is called when {@link #isStopping} is true
+     * @param finish how long to wait for it
+     * @param wakeup called once {@link #isStopping} is true
      */
     public void close(Duration finish, Runnable wakeup) {
         synchronized (this) {
@@ -171,7 +171,7 @@ public final class SpanLogThread implements AutoCloseable {
             notifyAll();
         }
         wakeup.run();
-        problem = "it is closed";
+        problem = "the reader is closed";
         try {
             if (thread.isAlive() && !thread.join(finish)) {
                 LOG.warn("{} did not stop in time; abandoning its work", thread.getName());

@@ -122,7 +122,7 @@ public record SpanLogTopic(Uuid id, int partitions) {
                 for (Wanted wanted : List.of(time, size)) {
                     if (!settings.contains(wanted)) {
                         log.warn(
-                                "the brokers do not allow the topic {} to have {}={}: {}",
+                                "the brokers do not allow topic {} to have {}={}: {}",
                                 kafka.topic(),
                                 wanted.name,
                                 wanted.value,
@@ -138,7 +138,7 @@ public record SpanLogTopic(Uuid id, int partitions) {
                     throw e;
                 }
                 log.info(
-                        "the topic {} cannot be created with {}: {}",
+                        "cannot create topic {} with {}: {}",
                         kafka.topic(),
                         settings.stream().map(Wanted::name).toList(),
                         e.getCause().getMessage());
@@ -164,7 +164,7 @@ public record SpanLogTopic(Uuid id, int partitions) {
                                 settings.stream()
                                         .collect(Collectors.toMap(Wanted::name, Wanted::value)));
         get(admin.createTopics(List.of(topic)).all(), kafka);
-        log.info("created the topic {} of the span log", kafka.topic());
+        log.info("created topic {} for the span log", kafka.topic());
     }
 
     /**
@@ -195,7 +195,7 @@ public record SpanLogTopic(Uuid id, int partitions) {
     /** What a question about the topic failed with, in a few words. */
     static String describe(Throwable cause) {
         if (cause instanceof UnknownTopicOrPartitionException) {
-            return "there is no such topic";
+            return "the topic does not exist";
         }
         return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
     }

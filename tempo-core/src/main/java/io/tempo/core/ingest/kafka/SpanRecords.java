@@ -7,12 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The records of one push: made of its traces, and made smaller where the topic does not take them.
- * Knows which spans fit into none. Used by one thread.
+ * Builds the records of one push from its traces, and splits records that the topic refuses. Tracks
+ * the spans that fit into no record. Not thread-safe.
  */
 final class SpanRecords {
 
-    /** Why spans are refused that no later try brings into the log. */
+    /** The reason for refusing spans that no retry could write. */
     static final String TOO_LARGE = "record_too_large";
 
     /** Sends a record. */
@@ -24,10 +24,10 @@ final class SpanRecords {
     private final SpanLogEncoder encoder;
     private final RecordPacking packing;
 
-    /** That of the records that are being made. */
+    /** The partition of the records being built. */
     private int partition;
 
-    /** Spans that the topic does not take by themselves, and the bytes of the largest. */
+    /** The number of spans that are too large for the topic, and the size of the largest. */
     private int spansNotTaken;
 
     private int largestNotTaken;
@@ -70,7 +70,7 @@ final class SpanRecords {
         encoder.encodeAgain(record.parts());
     }
 
-    /** What can be in no record. */
+    /** The refusal of the spans that fit into no record. */
     List<PushResult.Refusal> refusals(String topic) {
         List<PushResult.Refusal> refusals = new ArrayList<>();
         if (encoder.oversizedSpans() > 0) {
@@ -83,7 +83,7 @@ final class SpanRecords {
                     new PushResult.Refusal(
                             TOO_LARGE,
                             spansNotTaken,
-                            "the topic %s takes no record of %,d bytes, which a single span needs; raise its max.message.bytes"
+                            "topic %s rejects a record of %,d bytes, which a single span needs; raise its max.message.bytes"
                                     .formatted(topic, largestNotTaken)));
         }
         return refusals;

@@ -16,9 +16,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Commits how far partitions have been taken, now and then, for readers whose work does not depend
- * on it: others see how far they are, and what one that goes on elsewhere need not read again. For
- * the thread that polls.
+ * Periodically commits consumed offsets, for readers whose correctness does not depend on them. The
+ * commits show the lag to others, and spare the next owner from reading records again. Used by the
+ * polling thread.
  */
 final class TakenOffsets {
 
@@ -42,7 +42,7 @@ final class TakenOffsets {
         this.lastOfAll = last;
     }
 
-    /** Commits if the time has come; an answer is not waited for. */
+    /** Commits asynchronously if a commit is due. */
     void commitIfDue(Collection<LogPartition> partitions) {
         Instant now = clock.instant();
         if (now.isBefore(last.plus(interval))) {
@@ -67,7 +67,7 @@ final class TakenOffsets {
         }
     }
 
-    /** Commits before partitions go; a failure is no harm. */
+    /** Commits before partitions are revoked; a failure is harmless. */
     void commitNow(Collection<LogPartition> partitions) {
         Map<LogPartition, OffsetAndMetadata> taken = taken(partitions, false);
         if (taken.isEmpty()) {
@@ -85,7 +85,7 @@ final class TakenOffsets {
         }
     }
 
-    /** How far partitions have been taken: all, or those where that is not committed. */
+    /** The consumed offsets: all, or only those that are not committed yet. */
     private static Map<LogPartition, OffsetAndMetadata> taken(
             Collection<LogPartition> partitions, boolean all) {
         Map<LogPartition, OffsetAndMetadata> taken = new HashMap<>();

@@ -116,7 +116,7 @@ public final class UnreadableBatch {
             while (probe.position(partition) == offset) {
                 if (System.nanoTime() - deadline > 0) {
                     throw new TimeoutException(
-                            "Kafka sends nothing from offset %d of %s on"
+                            "Kafka returns no records from offset %d of %s"
                                     .formatted(offset, partition));
                 }
                 probe.poll(POLL);

@@ -25,8 +25,8 @@ import com.azure.storage.blob.specialized.BlockBlobClient;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.VersionedObject;
 import io.tempo.core.storage.bucket.Bucket;
+import io.tempo.core.storage.bucket.BucketException;
 import io.tempo.core.storage.bucket.Payload;
-import io.tempo.core.storage.bucket.RequestException;
 
 import java.util.ArrayList;
 import java.util.Base64;
@@ -54,7 +54,7 @@ final class AzureBucket implements Bucket {
         return container.getBlobClient(name).getBlockBlobClient();
     }
 
-    private static BinaryData body(Payload content) throws RequestException {
+    private static BinaryData body(Payload content) throws BucketException {
         return BinaryData.fromBytes(content.bytes());
     }
 
@@ -69,12 +69,12 @@ final class AzureBucket implements Bucket {
     }
 
     @Override
-    public VersionedObject get(String name) throws RequestException {
+    public VersionedObject get(String name) throws BucketException {
         return send(() -> download(name, null));
     }
 
     @Override
-    public byte[] get(String name, long offset, int length) throws RequestException {
+    public byte[] get(String name, long offset, int length) throws BucketException {
         return send(() -> download(name, new BlobRange(offset, (long) length))).content();
     }
 
@@ -94,7 +94,7 @@ final class AzureBucket implements Bucket {
     }
 
     @Override
-    public Head head(String name) throws RequestException {
+    public Head head(String name) throws BucketException {
         BlobProperties blob = send(() -> blob(name).getProperties());
         return new Head(
                 blob.getBlobSize(),
@@ -104,7 +104,7 @@ final class AzureBucket implements Bucket {
     }
 
     @Override
-    public Page list(Listing listing) throws RequestException {
+    public Page list(Listing listing) throws BucketException {
         ListBlobsOptions options =
                 new ListBlobsOptions()
                         .setPrefix(listing.prefix().isEmpty() ? null : listing.prefix())
@@ -138,13 +138,13 @@ final class AzureBucket implements Bucket {
     }
 
     @Override
-    public void put(String name, Payload content) throws RequestException {
+    public void put(String name, Payload content) throws BucketException {
         put(name, new BlockBlobSimpleUploadOptions(body(content)));
     }
 
     @Override
     public String putIf(String name, Payload content, String version, String mark)
-            throws RequestException {
+            throws BucketException {
         BlobRequestConditions condition =
                 version == null
                         ? new BlobRequestConditions().setIfNoneMatch("*")
@@ -156,7 +156,7 @@ final class AzureBucket implements Bucket {
                         .setRequestConditions(condition));
     }
 
-    private String put(String name, BlockBlobSimpleUploadOptions blob) throws RequestException {
+    private String put(String name, BlockBlobSimpleUploadOptions blob) throws BucketException {
         return unquoted(
                 send(() -> blob(name).uploadWithResponse(blob, null, Context.NONE))
                         .getValue()
@@ -174,7 +174,7 @@ final class AzureBucket implements Bucket {
     }
 
     @Override
-    public void delete(String name) throws RequestException {
+    public void delete(String name) throws BucketException {
         // A blob with snapshots can be deleted only with them.
         DeleteSnapshotsOptionType snapshots = DeleteSnapshotsOptionType.INCLUDE;
         send(() -> blob(name).deleteWithResponse(snapshots, null, null, Context.NONE));
@@ -197,7 +197,7 @@ final class AzureBucket implements Bucket {
         }
 
         @Override
-        public void part(int number, Payload content, boolean last) throws RequestException {
+        public void part(int number, Payload content, boolean last) throws BucketException {
             // The ids of a blob must have one length. The mark keeps concurrent uploads apart.
             String name = String.format(Locale.ROOT, "%s-%05d", mark, number);
             String id = Base64.getEncoder().encodeToString(name.getBytes(US_ASCII));
@@ -210,7 +210,7 @@ final class AzureBucket implements Bucket {
         }
 
         @Override
-        public void complete() throws RequestException {
+        public void complete() throws BucketException {
             BlockBlobCommitBlockListOptions list =
                     new BlockBlobCommitBlockListOptions(List.copyOf(staged.values()))
                             .setMetadata(Map.of(UPLOAD_MARK, mark));

@@ -6,8 +6,8 @@ import com.azure.core.http.HttpHeaderName;
 import com.azure.core.http.HttpResponse;
 
 import io.tempo.core.files.FileFailure;
-import io.tempo.core.storage.bucket.RequestException;
-import io.tempo.core.storage.bucket.RequestException.Kind;
+import io.tempo.core.storage.bucket.BucketException;
+import io.tempo.core.storage.bucket.BucketException.Kind;
 
 import java.io.IOException;
 import java.net.ConnectException;
@@ -28,7 +28,7 @@ final class AzureFailures {
 
     private AzureFailures() {}
 
-    static <T> T send(Supplier<T> request) throws RequestException {
+    static <T> T send(Supplier<T> request) throws BucketException {
         try {
             return request.get();
         } catch (RuntimeException e) {
@@ -36,7 +36,7 @@ final class AzureFailures {
         }
     }
 
-    private static RequestException of(RuntimeException e) {
+    private static BucketException of(RuntimeException e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof InterruptedException) {
                 Thread.currentThread().interrupt();
@@ -49,19 +49,19 @@ final class AzureFailures {
         String reason = firstLine(e);
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof FileSystemException tokenFile) {
-                return new RequestException(Kind.OTHER, FileFailure.describe(tokenFile), e);
+                return new BucketException(Kind.OTHER, FileFailure.describe(tokenFile), e);
             }
             if (cause instanceof IOException
                     || cause instanceof TimeoutException
                     || cause instanceof XMLStreamException
                     || cause instanceof UnexpectedLengthException) {
-                return new RequestException(Kind.TRANSIENT, firstLine(cause), e);
+                return new BucketException(Kind.TRANSIENT, firstLine(cause), e);
             }
             if (!reason.contains(firstLine(cause))) {
                 reason += ": " + firstLine(cause);
             }
         }
-        return new RequestException(Kind.OTHER, reason, e);
+        return new BucketException(Kind.OTHER, reason, e);
     }
 
     private static String firstLine(Throwable e) {
@@ -70,7 +70,7 @@ final class AzureFailures {
     }
 
     /** Codes are those of "Blob Storage error codes" in the REST API reference. */
-    private static RequestException refused(HttpResponseException e) {
+    private static BucketException refused(HttpResponseException e) {
         HttpResponse response = e.getResponse();
         String code = Objects.toString(response.getHeaderValue(ERROR_CODE), "");
         Kind kind = Kind.of(response.getStatusCode());
@@ -96,6 +96,6 @@ final class AzureFailures {
         if (request != null) {
             reason.append(", request ").append(request);
         }
-        return new RequestException(kind, reason.toString(), e);
+        return new BucketException(kind, reason.toString(), e);
     }
 }

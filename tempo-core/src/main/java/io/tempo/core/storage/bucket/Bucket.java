@@ -67,13 +67,13 @@ public interface Bucket extends AutoCloseable {
          *
          * @param number from 1
          */
-        void part(int number, Payload content, boolean last) throws RequestException;
+        void part(int number, Payload content, boolean last) throws BucketException;
 
         /** Makes the object visible, after all parts were sent. */
-        void complete() throws RequestException;
+        void complete() throws BucketException;
 
         /** Discards the parts. */
-        void abort() throws RequestException;
+        void abort() throws BucketException;
     }
 
     /** The bucket as a URL that ends with a slash, such as {@code s3://traces/}. */
@@ -83,16 +83,16 @@ public interface Bucket extends AutoCloseable {
     String endpoint();
 
     /** Reads a whole object. */
-    VersionedObject get(String name) throws RequestException;
+    VersionedObject get(String name) throws BucketException;
 
     /** Reads a range of at least one byte; returns fewer bytes if the object ends within it. */
-    byte[] get(String name, long offset, int length) throws RequestException;
+    byte[] get(String name, long offset, int length) throws BucketException;
 
-    Head head(String name) throws RequestException;
+    Head head(String name) throws BucketException;
 
-    Page list(Listing listing) throws RequestException;
+    Page list(Listing listing) throws BucketException;
 
-    void put(String name, Payload content) throws RequestException;
+    void put(String name, Payload content) throws BucketException;
 
     /**
      * Writes an object if its current version is the expected one.
@@ -101,19 +101,19 @@ public interface Bucket extends AutoCloseable {
      * @param mark stored with the object for {@link Head#mark}
      * @return the new version
      */
-    String putIf(String name, Payload content, String version, String mark) throws RequestException;
+    String putIf(String name, Payload content, String version, String mark) throws BucketException;
 
     /**
      * Begins an upload in parts.
      *
      * @param mark a UUID, stored with the object for {@link Head#mark}
      */
-    Upload upload(String name, String mark) throws RequestException;
+    Upload upload(String name, String mark) throws BucketException;
 
     /** Copies an object of at most {@link BucketSettings#largestCopy} bytes. */
-    void copy(String from, String to) throws RequestException;
+    void copy(String from, String to) throws BucketException;
 
-    void delete(String name) throws RequestException;
+    void delete(String name) throws BucketException;
 
     @Override
     void close();

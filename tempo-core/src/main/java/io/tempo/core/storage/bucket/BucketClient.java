@@ -4,7 +4,7 @@ import io.tempo.core.storage.ForbiddenObjectException;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.PreconditionFailedException;
 import io.tempo.core.storage.UnsupportedConditionException;
-import io.tempo.core.storage.bucket.RequestException.Kind;
+import io.tempo.core.storage.bucket.BucketException.Kind;
 
 import java.io.EOFException;
 import java.io.IOException;
@@ -21,13 +21,13 @@ final class BucketClient {
     /** A request that returns a result; {@code name} is the key with its prefix. */
     @FunctionalInterface
     interface Request<T> {
-        T send(Bucket bucket, String name) throws RequestException;
+        T send(Bucket bucket, String name) throws BucketException;
     }
 
     /** A request without a result. */
     @FunctionalInterface
     interface Write {
-        void send(Bucket bucket, String name) throws RequestException;
+        void send(Bucket bucket, String name) throws BucketException;
     }
 
     /** An upload in parts was already completed or aborted. */
@@ -109,7 +109,7 @@ final class BucketClient {
         for (int attempt = 1; ; attempt++) {
             try {
                 return request.send(bucket, name(key));
-            } catch (RequestException e) {
+            } catch (BucketException e) {
                 if (Thread.currentThread().isInterrupted()) {
                     throw interrupted(verb, key, e);
                 }
@@ -130,7 +130,7 @@ final class BucketClient {
         }
     }
 
-    private IOException failure(String verb, String key, RequestException e, int attempts) {
+    private IOException failure(String verb, String key, BucketException e, int attempts) {
         String message =
                 cannot(verb, key)
                         + ": "

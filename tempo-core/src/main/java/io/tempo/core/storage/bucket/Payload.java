@@ -33,13 +33,13 @@ public record Payload(long length, Supplier<InputStream> streams) {
     }
 
     /** A copy of the body in memory. */
-    public byte[] bytes() throws RequestException {
+    public byte[] bytes() throws BucketException {
         try {
             byte[] bytes = new byte[Math.toIntExact(length)];
             open().readNBytes(bytes, 0, bytes.length);
             return bytes;
         } catch (IOException e) {
-            throw new RequestException(RequestException.Kind.OTHER, Ranges.reason(e), e);
+            throw new BucketException(BucketException.Kind.OTHER, Ranges.reason(e), e);
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.tempo.core.storage.bucket;
 
-import io.tempo.core.storage.bucket.RequestException.Kind;
+import io.tempo.core.storage.bucket.BucketException.Kind;
 
 import java.io.EOFException;
 import java.io.IOException;
@@ -17,11 +17,11 @@ public final class ResponseBody {
      * Reads a body to its end.
      *
      * @param announced its {@code Content-Length}; null if it has none
-     * @throws RequestException that is transient if the body is cut short
+     * @throws BucketException that is transient if the body is cut short
      */
-    public static byte[] read(InputStream in, Long announced) throws RequestException {
+    public static byte[] read(InputStream in, Long announced) throws BucketException {
         if (announced != null && announced > MAX_ARRAY) {
-            throw new RequestException(
+            throw new BucketException(
                     Kind.OTHER,
                     "%,d bytes are too many to read at once".formatted(announced),
                     null);
@@ -37,7 +37,7 @@ public final class ResponseBody {
             }
             return bytes;
         } catch (IOException e) {
-            throw new RequestException(
+            throw new BucketException(
                     Kind.TRANSIENT, "the response was cut short: " + e.getMessage(), e);
         }
     }

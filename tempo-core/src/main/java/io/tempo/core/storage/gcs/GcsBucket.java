@@ -11,9 +11,9 @@ import io.tempo.core.config.GcsConfig;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.VersionedObject;
 import io.tempo.core.storage.bucket.Bucket;
+import io.tempo.core.storage.bucket.BucketException;
+import io.tempo.core.storage.bucket.BucketException.Kind;
 import io.tempo.core.storage.bucket.Payload;
-import io.tempo.core.storage.bucket.RequestException;
-import io.tempo.core.storage.bucket.RequestException.Kind;
 import io.tempo.core.storage.bucket.ResponseBody;
 
 import org.slf4j.Logger;
@@ -60,12 +60,12 @@ final class GcsBucket implements Bucket {
     }
 
     @Override
-    public VersionedObject get(String name) throws RequestException {
+    public VersionedObject get(String name) throws BucketException {
         return send(() -> download(name, null));
     }
 
     @Override
-    public byte[] get(String name, long offset, int length) throws RequestException {
+    public byte[] get(String name, long offset, int length) throws BucketException {
         return send(() -> download(name, "bytes=" + offset + '-' + (offset + length - 1)))
                 .content();
     }
@@ -91,7 +91,7 @@ final class GcsBucket implements Bucket {
     }
 
     @Override
-    public Head head(String name) throws RequestException {
+    public Head head(String name) throws BucketException {
         StorageObject object = send(() -> client.objects().get(bucket, name).execute());
         ObjectInfo info = info(object);
         Map<String, String> metadata = object.getMetadata();
@@ -110,7 +110,7 @@ final class GcsBucket implements Bucket {
     }
 
     @Override
-    public Page list(Listing listing) throws RequestException {
+    public Page list(Listing listing) throws BucketException {
         Objects page =
                 send(
                         () ->
@@ -125,7 +125,7 @@ final class GcsBucket implements Bucket {
                                                 "kind,nextPageToken,prefixes,items(name,size,updated)")
                                         .execute());
         if (page == null || !"storage#objects".equals(page.getKind())) {
-            throw new RequestException(Kind.TRANSIENT, "the response is not a listing", null);
+            throw new BucketException(Kind.TRANSIENT, "the response is not a listing", null);
         }
         return new Page(
                 page.getItems() == null
@@ -136,19 +136,19 @@ final class GcsBucket implements Bucket {
     }
 
     @Override
-    public void put(String name, Payload content) throws RequestException {
+    public void put(String name, Payload content) throws BucketException {
         send(() -> insert(properties(name, null), content, null));
     }
 
     @Override
     public String putIf(String name, Payload content, String version, String mark)
-            throws RequestException {
+            throws BucketException {
         long expected;
         try {
             expected = version == null ? ABSENT : Long.parseLong(version);
         } catch (NumberFormatException e) {
             // Versions may come from clients, as ETags.
-            throw new RequestException(Kind.CONDITION_FAILED, "no such generation", e);
+            throw new BucketException(Kind.CONDITION_FAILED, "no such generation", e);
         }
         return String.valueOf(
                 send(() -> insert(properties(name, mark), content, expected)).getGeneration());
@@ -186,19 +186,19 @@ final class GcsBucket implements Bucket {
     }
 
     @Override
-    public Upload upload(String name, String mark) throws RequestException {
+    public Upload upload(String name, String mark) throws BucketException {
         return send(() -> ResumableUpload.begin(client, bucket, properties(name, mark)));
     }
 
     @Override
-    public void copy(String from, String to) throws RequestException {
+    public void copy(String from, String to) throws BucketException {
         Storage.Objects.Copy request =
                 send(() -> client.objects().copy(bucket, from, bucket, to, null));
         send(request.setDisableGZipContent(true)::execute);
     }
 
     @Override
-    public void delete(String name) throws RequestException {
+    public void delete(String name) throws BucketException {
         send(() -> client.objects().delete(bucket, name).execute());
     }
 

@@ -4,8 +4,8 @@ import com.google.api.client.googleapis.json.GoogleJsonResponseException;
 import com.google.api.client.http.HttpResponseException;
 import com.google.auth.Retryable;
 
-import io.tempo.core.storage.bucket.RequestException;
-import io.tempo.core.storage.bucket.RequestException.Kind;
+import io.tempo.core.storage.bucket.BucketException;
+import io.tempo.core.storage.bucket.BucketException.Kind;
 
 import java.io.IOException;
 
@@ -22,26 +22,26 @@ final class GcsFailures {
 
     private GcsFailures() {}
 
-    static <T> T send(Call<T> call) throws RequestException {
+    static <T> T send(Call<T> call) throws BucketException {
         try {
             return call.execute();
-        } catch (RequestException e) {
+        } catch (BucketException e) {
             throw e;
         } catch (HttpResponseException e) {
             throw refused(e);
         } catch (IOException e) {
             // Only failures of credentials say whether they are worth a retry.
             boolean lasting = e instanceof Retryable credentials && !credentials.isRetryable();
-            throw new RequestException(
+            throw new BucketException(
                     lasting ? Kind.OTHER : Kind.TRANSIENT, oneLine(e.getMessage()), e);
         } catch (IllegalArgumentException e) {
             // The client's parser throws this for an empty body and for JSON of another shape.
-            throw new RequestException(
+            throw new BucketException(
                     Kind.TRANSIENT, "malformed response: " + oneLine(e.getMessage()), e);
         }
     }
 
-    private static RequestException refused(HttpResponseException e) {
+    private static BucketException refused(HttpResponseException e) {
         String message =
                 e instanceof GoogleJsonResponseException json && json.getDetails() != null
                         ? json.getDetails().getMessage()
@@ -51,7 +51,7 @@ final class GcsFailures {
         if (kind == Kind.MISSING && reason.contains("bucket does not exist")) {
             kind = Kind.OTHER;
         }
-        return new RequestException(kind, "status " + e.getStatusCode() + ", " + reason, e);
+        return new BucketException(kind, "status " + e.getStatusCode() + ", " + reason, e);
     }
 
     private static String oneLine(String text) {

@@ -11,9 +11,9 @@ import com.google.api.services.storage.Storage;
 import com.google.api.services.storage.model.StorageObject;
 
 import io.tempo.core.storage.bucket.Bucket;
+import io.tempo.core.storage.bucket.BucketException;
+import io.tempo.core.storage.bucket.BucketException.Kind;
 import io.tempo.core.storage.bucket.Payload;
-import io.tempo.core.storage.bucket.RequestException;
-import io.tempo.core.storage.bucket.RequestException.Kind;
 
 import java.io.IOException;
 import java.util.Set;
@@ -62,7 +62,7 @@ final class ResumableUpload implements Bucket.Upload {
     }
 
     @Override
-    public void part(int number, Payload content, boolean last) throws RequestException {
+    public void part(int number, Payload content, boolean last) throws BucketException {
         long end = offset + content.length();
         String range = "bytes " + offset + '-' + (end - 1) + '/' + (last ? end : "*");
         HttpResponse response =
@@ -81,7 +81,7 @@ final class ResumableUpload implements Bucket.Upload {
                         : response.getStatusCode() == INCOMPLETE
                                 && ("bytes=0-" + (end - 1)).equals(stored);
         if (!whole) {
-            throw new RequestException(
+            throw new BucketException(
                     Kind.TRANSIENT, "sent " + range + ", but the server has " + stored, null);
         }
         offset = end;
@@ -93,7 +93,7 @@ final class ResumableUpload implements Bucket.Upload {
     }
 
     @Override
-    public void abort() throws RequestException {
+    public void abort() throws BucketException {
         send(() -> execute(client.getRequestFactory().buildDeleteRequest(session)));
     }
 
@@ -102,7 +102,7 @@ final class ResumableUpload implements Bucket.Upload {
         int status = response.getStatusCode();
         try {
             if (GONE.contains(status)) {
-                throw new RequestException(
+                throw new BucketException(
                         Kind.UPLOAD_GONE,
                         "status " + status + ", the upload was cancelled or has expired",
                         null);

@@ -54,7 +54,7 @@ public final class Lease implements AutoCloseable {
     private volatile String lost; // why; null until then
 
     /**
-     * The clocks of a machine. Neither is to be trusted alone: the wall clock can be set, and the
+     * The clocks of a machine. Neither is reliable alone: the wall clock can be set, and the
      * monotonic one may stand still while the machine sleeps.
      */
     record Clocks(Clock wall, LongSupplier nanoTime) {

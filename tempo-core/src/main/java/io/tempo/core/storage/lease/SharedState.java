@@ -26,8 +26,8 @@ import java.util.function.LongSupplier;
  *
  * <p>In a folder a lock on a file keeps others from taking the lease, and is released as soon as
  * its holder ends, also by a crash. In a bucket the holder renews its lease periodically, and
- * others take over once they have seen no renewal for {@link #SILENCE}: each measures time by
- * itself, and no clocks are compared. Where a bucket has no conditional writes, a new holder waits
+ * others take over once they have seen no renewal for {@link #SILENCE}: each uses its own monotonic
+ * clock, and no clocks are compared. Where a bucket has no conditional writes, a new holder waits
  * as long again to detect a concurrent takeover.
  *
  * <p>Thread-safe.

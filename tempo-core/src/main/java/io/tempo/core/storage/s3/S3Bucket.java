@@ -4,8 +4,8 @@ import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.VersionedObject;
 import io.tempo.core.storage.bucket.Bucket;
 import io.tempo.core.storage.bucket.Payload;
-import io.tempo.core.storage.bucket.RequestException;
-import io.tempo.core.storage.bucket.RequestException.Kind;
+import io.tempo.core.storage.bucket.BucketException;
+import io.tempo.core.storage.bucket.BucketException.Kind;
 import io.tempo.core.storage.bucket.ResponseBody;
 
 import org.slf4j.Logger;
@@ -93,7 +93,7 @@ final class S3Bucket implements Bucket {
         return options.build();
     }
 
-    private static <T> T send(Supplier<T> request) throws RequestException {
+    private static <T> T send(Supplier<T> request) throws BucketException {
         try {
             return request.get();
         } catch (SdkException e) {
@@ -102,7 +102,7 @@ final class S3Bucket implements Bucket {
     }
 
     /** Sends a request that needs a checksum in some buckets. */
-    private <T> T write(RequestBody body, WriteChecksums.Write<T> write) throws RequestException {
+    private <T> T write(RequestBody body, WriteChecksums.Write<T> write) throws BucketException {
         return send(() -> checksums.send(body, write));
     }
 
@@ -124,16 +124,16 @@ final class S3Bucket implements Bucket {
     // ---- reading ----
 
     @Override
-    public VersionedObject get(String name) throws RequestException {
+    public VersionedObject get(String name) throws BucketException {
         return get(name, null);
     }
 
     @Override
-    public byte[] get(String name, long offset, int length) throws RequestException {
+    public byte[] get(String name, long offset, int length) throws BucketException {
         return get(name, "bytes=" + offset + '-' + (offset + length - 1)).content();
     }
 
-    private VersionedObject get(String name, String range) throws RequestException {
+    private VersionedObject get(String name, String range) throws BucketException {
         GetObjectRequest request =
                 GetObjectRequest.builder()
                         .bucket(bucket)
@@ -145,18 +145,18 @@ final class S3Bucket implements Bucket {
     }
 
     private static VersionedObject object(GetObjectResponse response, AbortableInputStream in)
-            throws RequestException {
+            throws BucketException {
         try {
             byte[] content = ResponseBody.read(in, response.contentLength());
             return new VersionedObject(content, response.eTag());
-        } catch (RequestException e) {
+        } catch (BucketException e) {
             in.abort();
             throw e;
         }
     }
 
     @Override
-    public Head head(String name) throws RequestException {
+    public Head head(String name) throws BucketException {
         HeadObjectRequest request =
                 HeadObjectRequest.builder()
                         .bucket(bucket)
@@ -172,7 +172,7 @@ final class S3Bucket implements Bucket {
     }
 
     @Override
-    public Page list(Listing listing) throws RequestException {
+    public Page list(Listing listing) throws BucketException {
         ListObjectsV2Request request =
                 ListObjectsV2Request.builder()
                         .bucket(bucket)
@@ -186,7 +186,7 @@ final class S3Bucket implements Bucket {
         ListObjectsV2Response response = send(() -> client.listObjectsV2(request));
         if (response.isTruncated() == null && response.name() == null) {
             // The SDK reads an empty body, or any other XML, as a listing without objects.
-            throw new RequestException(Kind.TRANSIENT, "the response is not a listing", null);
+            throw new BucketException(Kind.TRANSIENT, "the response is not a listing", null);
         }
         String next =
                 Boolean.FALSE.equals(response.isTruncated())
@@ -195,7 +195,7 @@ final class S3Bucket implements Bucket {
         boolean stuck = Boolean.TRUE.equals(response.isTruncated()) && StringUtils.isEmpty(next);
         // The check of access asks for one name and needs no further page.
         if (stuck && listing.limit() > 1) {
-            throw new RequestException(
+            throw new BucketException(
                     Kind.OTHER,
                     "the listing is truncated, but has no continuation token: the server must"
                             + " support ListObjectsV2",
@@ -212,12 +212,12 @@ final class S3Bucket implements Bucket {
     // ---- writing ----
 
     @Override
-    public void put(String name, Payload content) throws RequestException {
+    public void put(String name, Payload content) throws BucketException {
         put(name, content, PutObjectRequest.builder().overrideConfiguration(writing));
     }
 
     private PutObjectResponse put(String name, Payload content, PutObjectRequest.Builder request)
-            throws RequestException {
+            throws BucketException {
         RequestBody body = body(content);
         request.bucket(bucket).key(name);
         return write(body, md5 -> client.putObject(request.contentMD5(md5).build(), body));
@@ -225,7 +225,7 @@ final class S3Bucket implements Bucket {
 
     @Override
     public String putIf(String name, Payload content, String version, String mark)
-            throws RequestException {
+            throws BucketException {
         if (version == null) {
             return putIfMatch(name, content, null, mark);
         }
@@ -238,7 +238,7 @@ final class S3Bucket implements Bucket {
             String written = putIfMatch(name, content, version, mark);
             tags = Tags.QUOTED;
             return written;
-        } catch (RequestException e) {
+        } catch (BucketException e) {
             // Only a refusal of the current ETag can be due to its quotes.
             if (e.kind() != Kind.CONDITION_FAILED || !version.equals(head(name).version())) {
                 throw e;
@@ -254,7 +254,7 @@ final class S3Bucket implements Bucket {
      * @param tag null if the object must not exist
      */
     private String putIfMatch(String name, Payload content, String tag, String mark)
-            throws RequestException {
+            throws BucketException {
         PutObjectRequest.Builder request =
                 PutObjectRequest.builder()
                         .metadata(Map.of(UPLOAD_MARK, mark))
@@ -265,18 +265,18 @@ final class S3Bucket implements Bucket {
             return tag == null
                     ? put(name, content, request).eTag()
                     : superseded.replace(name, () -> put(name, content, request)).eTag();
-        } catch (RequestException e) {
+        } catch (BucketException e) {
             throw S3Failures.ofConditional(e);
         }
     }
 
     @Override
-    public void delete(String name) throws RequestException {
+    public void delete(String name) throws BucketException {
         delete(name, null);
     }
 
     /** Deletes one version of an object for good, or the object if {@code versionId} is null. */
-    private void delete(String name, String versionId) throws RequestException {
+    private void delete(String name, String versionId) throws BucketException {
         DeleteObjectRequest.Builder request =
                 DeleteObjectRequest.builder().bucket(bucket).key(name).versionId(versionId);
         write(
@@ -289,7 +289,7 @@ final class S3Bucket implements Bucket {
     }
 
     @Override
-    public void copy(String from, String to) throws RequestException {
+    public void copy(String from, String to) throws BucketException {
         CopyObjectRequest request =
                 CopyObjectRequest.builder()
                         .sourceBucket(bucket)
@@ -302,7 +302,7 @@ final class S3Bucket implements Bucket {
     }
 
     @Override
-    public Upload upload(String name, String mark) throws RequestException {
+    public Upload upload(String name, String mark) throws BucketException {
         CreateMultipartUploadRequest request =
                 CreateMultipartUploadRequest.builder()
                         .bucket(bucket)
@@ -330,7 +330,7 @@ final class S3Bucket implements Bucket {
         }
 
         @Override
-        public void part(int number, Payload content, boolean last) throws RequestException {
+        public void part(int number, Payload content, boolean last) throws BucketException {
             RequestBody body = body(content);
             UploadPartRequest.Builder request =
                     UploadPartRequest.builder()
@@ -346,7 +346,7 @@ final class S3Bucket implements Bucket {
         }
 
         @Override
-        public void complete() throws RequestException {
+        public void complete() throws BucketException {
             CompleteMultipartUploadRequest request =
                     CompleteMultipartUploadRequest.builder()
                             .bucket(bucket)
@@ -359,7 +359,7 @@ final class S3Bucket implements Bucket {
         }
 
         @Override
-        public void abort() throws RequestException {
+        public void abort() throws BucketException {
             send(
                     () ->
                             client.abortMultipartUpload(

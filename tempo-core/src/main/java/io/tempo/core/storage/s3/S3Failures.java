@@ -1,7 +1,7 @@
 package io.tempo.core.storage.s3;
 
-import io.tempo.core.storage.bucket.RequestException;
-import io.tempo.core.storage.bucket.RequestException.Kind;
+import io.tempo.core.storage.bucket.BucketException;
+import io.tempo.core.storage.bucket.BucketException.Kind;
 
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
@@ -30,32 +30,32 @@ final class S3Failures {
 
     private S3Failures() {}
 
-    static RequestException of(SdkException e) {
+    static BucketException of(SdkException e) {
         if (e instanceof AbortedException) {
             Thread.currentThread().interrupt();
         }
         if (e instanceof AwsServiceException refused) {
-            return new RequestException(kind(refused), reason(refused), e);
+            return new BucketException(kind(refused), reason(refused), e);
         }
         boolean broken = e.retryable();
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-            if (cause instanceof RequestException ofBody) {
+            if (cause instanceof BucketException ofBody) {
                 return ofBody;
             }
             // The SDK takes a response that was cut short for a malformed one.
             broken |= cause instanceof IOException || cause instanceof XMLStreamException;
         }
-        return new RequestException(broken ? Kind.TRANSIENT : Kind.OTHER, e.getMessage(), e);
+        return new BucketException(broken ? Kind.TRANSIENT : Kind.OTHER, e.getMessage(), e);
     }
 
     /** The same for a conditional write (Amazon S3 user guide, "Conditional writes"). */
-    static RequestException ofConditional(RequestException e) {
+    static BucketException ofConditional(BucketException e) {
         if (e.kind() != Kind.TRANSIENT && e.getCause() instanceof AwsServiceException refused) {
             if (refused.statusCode() == CONFLICT) {
-                return new RequestException(Kind.TRANSIENT, e.getMessage(), refused);
+                return new BucketException(Kind.TRANSIENT, e.getMessage(), refused);
             }
             if (UNSUPPORTED.contains(refused.statusCode())) {
-                return new RequestException(Kind.CONDITION_UNSUPPORTED, e.getMessage(), refused);
+                return new BucketException(Kind.CONDITION_UNSUPPORTED, e.getMessage(), refused);
             }
         }
         return e;

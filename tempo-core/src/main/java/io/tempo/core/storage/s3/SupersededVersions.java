@@ -3,7 +3,7 @@ package io.tempo.core.storage.s3;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 
-import io.tempo.core.storage.bucket.RequestException;
+import io.tempo.core.storage.bucket.BucketException;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,12 +30,12 @@ final class SupersededVersions {
 
     /** Replaces an object on a condition. */
     interface Replacement {
-        PutObjectResponse send() throws RequestException;
+        PutObjectResponse send() throws BucketException;
     }
 
     /** Deletes one version of an object. */
     interface Deleter {
-        void delete(String name, String versionId) throws RequestException;
+        void delete(String name, String versionId) throws BucketException;
     }
 
     SupersededVersions(Deleter deleter) {
@@ -43,7 +43,7 @@ final class SupersededVersions {
     }
 
     /** Replaces an object, then deletes the version that the last such call wrote. */
-    PutObjectResponse replace(String name, Replacement replacement) throws RequestException {
+    PutObjectResponse replace(String name, Replacement replacement) throws BucketException {
         // Taken before the write, so that it is never the current version afterwards.
         String before = lastVersions.getIfPresent(name);
         PutObjectResponse written = replacement.send();
@@ -62,8 +62,8 @@ final class SupersededVersions {
     private void delete(String name, String version) {
         try {
             deleter.delete(name, version);
-        } catch (RequestException e) {
-            if (e.kind() == RequestException.Kind.FORBIDDEN) {
+        } catch (BucketException e) {
+            if (e.kind() == BucketException.Kind.FORBIDDEN) {
                 forbidden = true;
                 LOG.warn(
                         "the bucket is versioned and keeps a version of {} for each lease renewal;"

@@ -12,7 +12,7 @@ import java.util.Arrays;
  */
 final class DirectKeys {
 
-    /** Clearing the array must cost less than the hashing that it spares. */
+    /** Clearing the array must cost less than the hashing that it saves. */
     private static final int SLOTS_A_ROW = 8;
 
     private static final int MAX_SLOTS = 1 << 20;

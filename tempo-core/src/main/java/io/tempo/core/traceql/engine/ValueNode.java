@@ -124,7 +124,7 @@ abstract class ValueNode {
                 case NEGATE -> {
                     if (!Type.isNumeric(out.type)) {
                         throw new TraceQlEvaluationException(
-                                "unary - needs a number, and met " + Type.name(out.type));
+                                "unary - needs a number, got " + Type.name(out.type));
                     }
                     if (out.type == Type.FLOAT) {
                         out.setFloat(-out.number());
@@ -137,7 +137,7 @@ abstract class ValueNode {
     }
 
     static TraceQlEvaluationException notABoolean(byte type) {
-        return new TraceQlEvaluationException("! needs a boolean, and met " + Type.name(type));
+        return new TraceQlEvaluationException("! needs a boolean, got " + Type.name(type));
     }
 
     private static final class Existence extends ValueNode {

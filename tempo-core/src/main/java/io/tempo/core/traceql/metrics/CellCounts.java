@@ -3,8 +3,8 @@ package io.tempo.core.traceql.metrics;
 import java.util.Arrays;
 
 /**
- * How much one value counts in each cell. Cells in which it does not occur take no memory, as long
- * as they are a third or more. For one thread.
+ * The counts of one value in each cell. Stored sparsely while at least a third of the cells are
+ * empty. Not thread-safe.
  */
 final class CellCounts {
 

@@ -3,12 +3,13 @@ package io.tempo.core.traceql.metrics;
 import java.util.Arrays;
 
 /**
- * How much each value of one attribute after another counts in each cell, in one array: for values
- * that are few, which most attributes have. Values are keys from 1 on. Not thread-safe.
+ * The counts of an attribute's values in each cell, in one dense array that is reused for the next
+ * attribute. For attributes with few values, as most have. Values are keys from 1 on. Not
+ * thread-safe.
  */
 final class KeyedCells implements AutoCloseable {
 
-    /** Numbers that stay in the second cache of a processor. */
+    /** As many numbers as fit into a processor's L2 cache. */
     private static final int MOST = 1 << 17;
 
     /** Cells per input row at most, so that clearing and summing them stays cheap. */
@@ -38,8 +39,8 @@ final class KeyedCells implements AutoCloseable {
     /**
      * Makes room for keys.
      *
-     * @param keys more than each of them
-     * @return whether there is; if not, the keys are too many
+     * @param keys an exclusive upper bound on the keys
+     * @return false if there are too many keys
      */
     boolean hold(int keys) {
         if (keys > mostKeys) {
@@ -74,7 +75,7 @@ final class KeyedCells implements AutoCloseable {
         counts = new double[0];
     }
 
-    /** More than each key. */
+    /** An exclusive upper bound on the keys. */
     int bound() {
         return bound;
     }

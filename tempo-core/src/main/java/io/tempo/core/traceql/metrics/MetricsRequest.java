@@ -26,7 +26,7 @@ public record MetricsRequest(
     public MetricsRequest {
         requireNonNull(axis, "axis");
         if (maxExemplars < 0 || maxBytes < 0) {
-            throw new IllegalArgumentException("limits of a metrics query are not negative");
+            throw new IllegalArgumentException("limits of a metrics query must not be negative");
         }
         if (instant && axis.intervals() != 1) {
             throw new IllegalArgumentException("an instant query has one interval");

@@ -108,7 +108,7 @@ public final class PartialSeries {
                 throw new IOException("encoding " + number + ", expected 1 to " + newest);
             }
             if (in.readFixed64() != plan.fingerprint()) {
-                throw new IOException("of another query");
+                throw new IOException("they belong to another query");
             }
             for (UnitSeries unit : series.units) {
                 unit.read(in, SeriesEncoding.upTo(number));

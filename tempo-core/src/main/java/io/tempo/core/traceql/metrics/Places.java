@@ -1,6 +1,6 @@
 package io.tempo.core.traceql.metrics;
 
-/** Where the spans of each owner of attributes count, and how much. */
+/** The cells in which the spans of each attribute owner count, and their weights. */
 sealed interface Places permits OwnerCells, SpanCells {
 
     /**

@@ -1,9 +1,9 @@
 package io.tempo.core.traceql.metrics;
 
 /**
- * Divides items into rows of some length and keeps one of each row, any with the same probability.
- * It stands for as many as its row has, the last one too: so the total is exact, and the expected
- * value of each part is right. Costs a random number per item. For one thread.
+ * Divides items into rows of a fixed length and keeps one random item of each row. That item
+ * represents its whole row, also in a short last row, so the total is exact and the estimate of
+ * each part is unbiased. Costs a random number per item. For one thread.
  *
  * <p>Source: W. G. Cochran, Sampling Techniques, 1977, chapter 5 (stratified random sampling).
  */
@@ -17,15 +17,18 @@ final class Sampler {
     private int kept;
 
     /**
-     * @param rowLength of how many one is kept; positive
-     * @param seed the same keeps the same
+     * @param rowLength one in this many items is kept; positive
+     * @param seed equal seeds keep the same items
      */
     Sampler(long rowLength, long seed) {
         this.rowLength = rowLength;
         this.random = seed;
     }
 
-    /** Takes one more item; whether it completes its row, which {@link #endRow} has to end then. */
+    /**
+     * Adds an item. Returns whether it completes its row, which the caller must then end with
+     * {@link #endRow}.
+     */
     boolean add(int item) {
         count++;
         if (next() % count == 0) {

@@ -37,8 +37,8 @@ final class SketchBuffer {
     /**
      * An empty buffer.
      *
-     * @param countPerSpan what a span of weight 1 counts
-     * @param expected how many spans there will be, about
+     * @param countPerSpan the count of a span of weight 1
+     * @param expected the approximate number of spans
      */
     SketchBuffer(int intervals, double countPerSpan, int expected) {
         this.intervals = intervals;
@@ -63,9 +63,9 @@ final class SketchBuffer {
     }
 
     /**
-     * Gives the sketches, at the finest scale, and empties the buffer.
+     * Emits the sketches, at the finest scale, and empties the buffer.
      *
-     * @param cellCount more than each cell
+     * @param cellCount an exclusive upper bound on the cells
      */
     void drain(int cellCount, Sink sink) {
         int[] next = new int[cellCount + 1];

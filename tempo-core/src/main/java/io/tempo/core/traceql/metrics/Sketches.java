@@ -23,7 +23,7 @@ final class Sketches extends Accumulator {
     private static final int ARRAY_HEADER_BYTES = 20;
     private static final int REFERENCE_BYTES = 4;
 
-    /** What a span counts where weights have fractions. */
+    /** The count of one span when weights are fractional. */
     private static final int EXTRAPOLATED_COUNT = 256;
 
     private final int intervals;

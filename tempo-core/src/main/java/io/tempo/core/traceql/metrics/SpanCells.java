@@ -3,14 +3,14 @@ package io.tempo.core.traceql.metrics;
 import java.util.Arrays;
 
 /**
- * Places of spans themselves, each of which counts in one at most.
+ * The places of spans themselves, each of which counts in at most one cell.
  *
  * @param cells as {@link ComparedSpans#cells}; -1 for spans that do not count
- * @param weights null where all count as one
+ * @param weights null if all weights are one
  */
 record SpanCells(int[] cells, double[] weights) implements Places {
 
-    /** Those of a population in which no span is twice. */
+    /** The cells of a population in which no span occurs twice. */
     static SpanCells of(ComparedSpans spans, int spanCount) {
         int[] cells = new int[spanCount];
         Arrays.fill(cells, -1);

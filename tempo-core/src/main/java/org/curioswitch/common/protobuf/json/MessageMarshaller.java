@@ -20,10 +20,10 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Protobuf messages in JSON, as Armeria's gRPC services ask for it, by protobuf's own library.
- * Takes the place of the class of this name in {@code protobuf-jackson}. That one generates code
- * for each type of message, with a library of 3,000 classes, whenever a gRPC service is made: also
- * for services that nobody calls with JSON. Without this class a start takes about 20% more CPU.
+ * Converts protobuf messages to and from JSON for Armeria's gRPC services, with protobuf's own
+ * library. Replaces the class of this name in {@code protobuf-jackson}. That one generates code for
+ * each type of message, with a library of 3,000 classes, whenever a gRPC service is created, even
+ * if it is never called with JSON. Without this class a start takes about 20% more CPU.
  *
  * <p>Safe for use by several threads.
  */
@@ -53,8 +53,8 @@ public final class MessageMarshaller {
     /**
      * Reads a message in UTF-8 to the end of a stream.
      *
-     * @param to gets the fields that are there
-     * @throws IOException says what is wrong with the JSON
+     * @param to receives the fields
+     * @throws IOException if the JSON is invalid
      */
     public void mergeValue(InputStream json, Message.Builder to) throws IOException {
         String text = new String(json.readAllBytes(), StandardCharsets.UTF_8);
@@ -66,7 +66,7 @@ public final class MessageMarshaller {
         }
     }
 
-    /** Says where a text stops being JSON, which protobuf's library does in its own way. */
+    /** Reports the position of a syntax error in the project's usual words, not in protobuf's. */
     private static void checkSyntax(String text) throws IOException {
         try {
             new JsonMapper().readTree(text);
@@ -85,10 +85,10 @@ public final class MessageMarshaller {
         to.writeRawValue(printer.print(message));
     }
 
-    /** What is different from protobuf's defaults. */
+    /** Options that differ from protobuf's defaults. */
     public static final class Builder {
 
-        /** Those that a {@code google.protobuf.Any} may hold. */
+        /** The types that a {@code google.protobuf.Any} may hold. */
         private final Set<Descriptor> types;
 
         private boolean compact;
@@ -104,7 +104,7 @@ public final class MessageMarshaller {
             lenient = other.lenient;
         }
 
-        /** A type of message, by any message of it. */
+        /** Registers a message type, given any message of it. */
         public Builder register(Message prototype) {
             types.add(prototype.getDescriptorForType());
             return this;

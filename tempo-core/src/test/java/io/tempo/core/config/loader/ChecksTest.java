@@ -164,7 +164,7 @@ class ChecksTest {
                 .anyMatch(
                         w ->
                                 w.endsWith(
-                                        "backend_worker.compaction.block_retention counts, which is"
+                                        "backend_worker.compaction.block_retention applies instead, which is"
                                             + " 336h0m0s"))
                 .anyMatch(
                         w -> w.startsWith("tempo.yaml:1:14: live_store.complete_block_timeout is"))

@@ -100,7 +100,7 @@ class StrictnessTest {
     void aKeyWrittenTwiceIsReported() {
         assertThat(problems("server:\n  log_level: info\n  log_level: warn\n"))
                 .containsExactly(
-                        "tempo.yaml:3:3: log_level: written twice in the same block, first in line"
+                        "tempo.yaml:3:3: log_level: duplicate key, first set in line"
                                 + " 2");
     }
 

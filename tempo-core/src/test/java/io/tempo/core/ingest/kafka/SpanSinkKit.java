@@ -30,7 +30,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Span sinks in front of a Kafka, and what they wrote.
+ * Span sinks in front of a Kafka, and the records that they wrote.
  *
  * @param <K> the Kafka
  */

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/** Topics and brokers that take smaller records than the sink would make. */
+/** Topics and brokers whose size limit is below the sink's record size. */
 class TooLargeRecordsTest extends SpanSinkKit<SimulatedKafka> {
 
     private static final String UNCOMPRESSED = "    producer_compression: none\n";
@@ -76,7 +76,7 @@ class TooLargeRecordsTest extends SpanSinkKit<SimulatedKafka> {
             PushResult result = sink.push(TENANT, batch(scope));
             assertThat(result.refusals()).hasSize(1);
             assertThat(result.refusals().getFirst().message())
-                    .contains("topic by-hand takes no record of 1,500,")
+                    .contains("topic by-hand rejects a record of 1,500,")
                     .contains("max.message.bytes");
             assertThat(result.refusedSpans()).isEqualTo(1);
             assertThat(sink.unreadyReason()).isNull();

@@ -13,7 +13,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 
-/** Processes that stop, sleep, and have their clocks set: never do two have the lease. */
+/**
+ * Two processes never hold the lease at once, even if they stop, sleep or have their clocks set.
+ */
 class SharedStateProperties {
 
     private static final int STEPS = 400;

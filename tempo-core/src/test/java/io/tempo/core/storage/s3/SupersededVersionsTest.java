@@ -3,7 +3,7 @@ package io.tempo.core.storage.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.storage.bucket.RequestException;
+import io.tempo.core.storage.bucket.BucketException;
 
 import org.junit.jupiter.api.Test;
 
@@ -15,24 +15,24 @@ import java.util.List;
 class SupersededVersionsTest {
 
     private final List<String> deleted = new ArrayList<>();
-    private RequestException.Kind failure;
+    private BucketException.Kind failure;
     private final SupersededVersions versions =
             new SupersededVersions(
                     (name, version) -> {
                         deleted.add(name + "@" + version);
                         if (failure != null) {
-                            throw new RequestException(failure, "refused", null);
+                            throw new BucketException(failure, "refused", null);
                         }
                     });
 
-    private void replace(String name, String... ids) throws RequestException {
+    private void replace(String name, String... ids) throws BucketException {
         for (String id : ids) {
             versions.replace(name, () -> PutObjectResponse.builder().versionId(id).build());
         }
     }
 
     @Test
-    void onlyVersionsThatWereReplacedAreDeleted() throws RequestException {
+    void onlyVersionsThatWereReplacedAreDeleted() throws BucketException {
         replace("lease", "1", "2", "2");
         replace("other", "7");
         replace("unversioned", null, null, "null", "null");
@@ -41,21 +41,21 @@ class SupersededVersionsTest {
                                 versions.replace(
                                         "lease",
                                         () -> {
-                                            throw new RequestException(
-                                                    RequestException.Kind.CONDITION_FAILED,
+                                            throw new BucketException(
+                                                    BucketException.Kind.CONDITION_FAILED,
                                                     "412",
                                                     null);
                                         }))
-                .isInstanceOf(RequestException.class);
+                .isInstanceOf(BucketException.class);
 
         assertThat(deleted).containsExactly("lease@1");
     }
 
     @Test
-    void aFailedDeletionFailsNoWriteAndAForbiddenOneIsTheLast() throws RequestException {
-        failure = RequestException.Kind.TRANSIENT;
+    void aFailedDeletionFailsNoWriteAndAForbiddenOneIsTheLast() throws BucketException {
+        failure = BucketException.Kind.TRANSIENT;
         replace("lease", "1", "2");
-        failure = RequestException.Kind.FORBIDDEN;
+        failure = BucketException.Kind.FORBIDDEN;
         replace("lease", "3", "4", "5");
 
         assertThat(deleted).containsExactly("lease@1", "lease@2");

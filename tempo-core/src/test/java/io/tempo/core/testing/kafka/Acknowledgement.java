@@ -9,7 +9,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** What a producer hears of a record. Who waits for it does not wait for more records. */
+/** The acknowledgement of a record. Waiting for it flushes the record's batch. */
 final class Acknowledgement extends CompletableFuture<RecordMetadata> {
 
     private final SimulatedProducer producer;

@@ -8,7 +8,7 @@ import org.apache.kafka.common.internals.KafkaFutureImpl;
 
 import java.util.function.Supplier;
 
-/** What an admin client asks, and asks again while there is no answer. */
+/** The requests of an admin client, which are retried until they are answered. */
 final class AdminQuestions {
 
     private final Cluster cluster;

@@ -11,8 +11,8 @@ import java.util.ConcurrentModificationException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Lets a class that has some of the methods of one of Kafka's clients stand for that client. The
- * others throw an {@link UnsupportedOperationException} that names them.
+ * Adapts a class with some methods of a Kafka client to that client's interface. Other methods
+ * throw an {@link UnsupportedOperationException} that names them.
  */
 final class ClientProxy implements InvocationHandler {
 

@@ -25,8 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What the brokers know: topics, groups, who may do what. For those who hold the lock of its {@link
- * Timeline}.
+ * The brokers' state: topics, groups and permissions. Guarded by the lock of its {@link Timeline}.
  */
 final class Cluster {
 

@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A consumer group as its coordinator has it, by Kafka's classic protocol: all members join anew
- * whenever one comes or goes, and one of them shares out the partitions.
+ * The coordinator's state of a consumer group, in Kafka's classic protocol: all members rejoin
+ * whenever one joins or leaves, and one of them assigns the partitions.
  */
 final class ConsumerGroup {
 

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a simulated consumer makes of its settings.
+ * The parsed settings of a simulated consumer.
  *
  * @param group null if it has none
  * @param instance null if it is no static member

@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
 
-/** Brokers that are away, have damaged files, or have lost records. */
+/** Brokers that are unavailable, have corrupt files, or have lost records. */
 abstract class FaultContract extends KafkaContract {
 
     private static final long T0 = System.currentTimeMillis() - 3_600_000;

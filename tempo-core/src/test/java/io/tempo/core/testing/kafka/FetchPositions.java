@@ -22,8 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The partitions of a consumer, where it is in each, and what it reads there. For those who hold
- * the lock.
+ * A consumer's partitions, its positions in them, and its fetches. Guarded by the timeline's lock.
  */
 final class FetchPositions {
 

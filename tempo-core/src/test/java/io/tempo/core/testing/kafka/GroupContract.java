@@ -42,7 +42,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 
-/** Members of consumer groups that come and go, and what they commit. */
+/** Members that join and leave consumer groups, and their commits. */
 abstract class GroupContract extends KafkaContract {
 
     private static final Duration STEP = Duration.ofMillis(10);

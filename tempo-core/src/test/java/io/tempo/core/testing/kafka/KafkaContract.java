@@ -33,8 +33,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
- * What the components rely on in a Kafka. The contracts that extend this run against a real broker
- * and against {@link SimulatedKafka}: what one does the other does, too.
+ * The behaviour of Kafka that the components rely on. Contracts that extend this class run against
+ * both a real broker and {@link SimulatedKafka}.
  */
 abstract class KafkaContract {
 

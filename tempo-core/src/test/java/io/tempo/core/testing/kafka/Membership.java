@@ -25,8 +25,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A consumer's part in its group. It goes on while the consumer polls, step by step, and never
- * waits. Heartbeats need no thread: the coordinator hears at once when there are none any more.
+ * A consumer's group membership. It advances step by step during polls, and never blocks.
+ * Heartbeats need no thread: the coordinator learns at once when they stop.
  */
 final class Membership {
 

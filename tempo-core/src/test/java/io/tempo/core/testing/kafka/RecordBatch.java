@@ -11,7 +11,7 @@ import org.apache.kafka.common.record.TimestampType;
 import java.util.List;
 import java.util.Optional;
 
-/** Records that came to a log together; what is damaged is a batch. */
+/** Records that were appended together; the unit of corruption. */
 final class RecordBatch {
 
     private final long firstOffset;

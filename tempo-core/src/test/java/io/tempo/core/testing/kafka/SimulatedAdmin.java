@@ -47,8 +47,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Has the methods of Kafka's admin client that are served and concern topics; {@link ClientProxy}
- * calls them.
+ * Implements the supported topic methods of Kafka's admin client; {@link ClientProxy} calls them.
  */
 class SimulatedAdmin implements SimulatedClient {
 

@@ -31,7 +31,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
-/** Has the methods of Kafka's consumer that are served; {@link ClientProxy} calls them. */
+/** Implements the supported methods of Kafka's consumer; {@link ClientProxy} calls them. */
 final class SimulatedConsumer implements SimulatedClient {
 
     private static final ConsumerRebalanceListener NOBODY =

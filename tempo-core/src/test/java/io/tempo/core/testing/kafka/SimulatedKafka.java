@@ -108,7 +108,7 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
 
     /**
      * Ends the clients of a process as {@code kill -9} does: they say nothing more, their session
-     * runs out, and whoever still calls one gets an exception, but may close it.
+     * runs out, and any further call of one throws, except close.
      *
      * @param name a {@code client.id} or {@code group.instance.id}
      */

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.concurrent.Future;
 
 /**
- * Has the methods of Kafka's producer that are served; {@link ClientProxy} calls them. Records are
+ * Implements the supported methods of Kafka's producer; {@link ClientProxy} calls them. Records are
  * sent at once, each as a batch of its own, unless {@code linger.ms} is 100 or more: then they wait
  * for others as long as they may, for a full batch, or for a flush.
  */

@@ -5,8 +5,8 @@ import java.time.Instant;
 import java.util.function.BooleanSupplier;
 
 /**
- * Time stands still until somebody waits, and then jumps to what is due next. For one thread, which
- * never waits; what happens follows from its calls alone.
+ * Simulated time that stands still until a client waits, and then jumps to the next due event. For
+ * one thread, which never blocks, so a run is deterministic.
  */
 final class SteppedTimeline extends Timeline {
 
@@ -38,7 +38,7 @@ final class SteppedTimeline extends Timeline {
 
     @Override
     void changed() {
-        // Whoever waits looks again anyway.
+        // A waiting client checks its condition again anyway.
     }
 
     @Override

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Time goes on by itself, and by {@link #advance}. Clients are used by threads of their own, which
- * wait for each other; one more thread does what is due.
+ * Time that passes in real time, and by {@link #advance}. Clients run on their own threads and wait
+ * for each other; one more thread runs the due events.
  */
 final class ThreadedTimeline extends Timeline {
 

@@ -20,9 +20,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The time of a simulated Kafka: what is due when, which questions still wait for their answers,
- * and how clients wait. One lock guards everything that is simulated; it is never held while
- * callbacks of clients run.
+ * The time of a simulated Kafka: scheduled events, pending requests, and how clients wait. One lock
+ * guards everything that is simulated; it is never held while callbacks of clients run.
  */
 abstract class Timeline implements AutoCloseable {
 

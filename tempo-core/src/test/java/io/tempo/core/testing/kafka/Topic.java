@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** A topic; one of the same name that is made later is another. */
+/** A topic. A recreated topic of the same name is another object. */
 final class Topic {
 
     private static final int DEFAULT_MAX_MESSAGE_BYTES = 1_048_588;

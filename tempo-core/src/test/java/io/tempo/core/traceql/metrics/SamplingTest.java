@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
 
-/** Whether sampled answers are right on average, and as close as statistics let them be. */
+/** Sampled answers are unbiased, and within the statistically expected error. */
 class SamplingTest {
 
     private static final long SECOND = 1_000_000_000L;

@@ -21,25 +21,25 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Brings a tenant's series to a receiver, by way of a queue on disk. A thread runs while there is
+ * Sends a tenant's series to a receiver through a queue on disk. A thread runs while there is
  * something to send.
  *
- * <p>Requests of one moment have different series, so they may be under way at the same time. The
- * next moment waits for all of them: a receiver gets the samples of a series in the order of their
- * times. Thread-safe.
+ * <p>Requests with the same timestamp hold different series, so they may be in flight together. The
+ * next timestamp waits for all of them, so a receiver gets the samples of a series in time order.
+ * Thread-safe.
  */
-final class Delivery {
+final class QueueSender {
 
-    private static final Logger log = LoggerFactory.getLogger(Delivery.class);
+    private static final Logger log = LoggerFactory.getLogger(QueueSender.class);
 
-    /** For so many requests that wait, one is under way. */
+    /** One request is in flight for this many queued requests. */
     private static final int WAITING_PER_REQUEST = 8;
 
     /** An attempt may fail because a connection was idle for too long. */
     private static final int ORDINARY_FAILURES = 2;
 
     private final TenantId tenant;
-    private final Receiver receiver;
+    private final WriteEndpoint receiver;
     private final DeliveryMetrics metrics;
     private final DiskQueue queue;
     private final BackoffConfig backoff;
@@ -48,24 +48,24 @@ final class Delivery {
     private final LogPace losses;
     private volatile boolean failing;
 
-    /** Why the last request was not stored; "" if it was. */
+    /** Why the last request failed; "" if it succeeded. */
     private volatile String problem = "";
 
     /** Guarded by this. */
     private boolean running;
 
-    /** Requests stay in the queue from now on. */
+    /** Set when sending has stopped; further requests stay in the queue. */
     private volatile boolean givenUp;
 
     /**
-     * Begins with what an earlier process has left in the queue.
+     * Resumes the queue of an earlier process.
      *
-     * @param closing is at zero when no failure is to be waited out any more
-     * @throws IOException naming the file of the queue that cannot be read
+     * @param closing reaches zero at shutdown, when failures are no longer retried
+     * @throws IOException naming the queue file that cannot be read
      */
-    Delivery(
+    QueueSender(
             TenantId tenant,
-            Receiver receiver,
+            WriteEndpoint receiver,
             Path directory,
             QueueSpace space,
             CountDownLatch closing,
@@ -96,11 +96,11 @@ final class Delivery {
         }
     }
 
-    Receiver receiver() {
+    WriteEndpoint receiver() {
         return receiver;
     }
 
-    /** Takes the series of a request. If the disk does not, they are lost, and counted. */
+    /** Queues a request. If the disk write fails, its samples are dropped and counted. */
     void add(RequestFormat format, long timeMillis, SampleCounts counts, byte[] body) {
         metrics.collected(timeMillis);
         try {
@@ -159,7 +159,7 @@ final class Delivery {
         }
     }
 
-    /** Returns when the request has left the queue, or will not. */
+    /** Returns when the request has left the queue, or sending has stopped. */
     private void send(QueuedRequest request) {
         for (int failures = 1; !givenUp; failures++) {
             if (isTooOld(request)) {
@@ -168,25 +168,25 @@ final class Delivery {
                 return;
             }
             long start = System.nanoTime();
-            Optional<Answer> answer = attempt(request);
+            Optional<WriteOutcome> answer = attempt(request);
             if (answer.isEmpty()) {
                 return;
             }
             switch (answer.get()) {
-                case Answer.Accepted _ -> {
+                case WriteOutcome.Accepted _ -> {
                     failing = false;
                     problem = "";
                     metrics.sent(request, System.nanoTime() - start);
                     queue.done(request);
                     return;
                 }
-                case Answer.Refused refused -> {
+                case WriteOutcome.Refused refused -> {
                     failing = false;
                     refused(request, refused.reason());
                     queue.done(request);
                     return;
                 }
-                case Answer.Unavailable unavailable -> {
+                case WriteOutcome.Unavailable unavailable -> {
                     failing = true;
                     problem = unavailable.reason();
                     metrics.retried(request.counts());
@@ -197,8 +197,8 @@ final class Delivery {
     }
 
     /** Empty if the request is not in the queue any more. */
-    private Optional<Answer> attempt(QueuedRequest request) {
-        // The body is in memory only while it is under way, and few are.
+    private Optional<WriteOutcome> attempt(QueuedRequest request) {
+        // The body is in memory only while the request is in flight, and few are.
         receiver.requests().acquireUninterruptibly();
         try {
             return queue.body(request).map(body -> receiver.send(tenant, request.format(), body));
@@ -225,7 +225,7 @@ final class Delivery {
         }
     }
 
-    private void pause(Answer.Unavailable unavailable, int failures) {
+    private void pause(WriteOutcome.Unavailable unavailable, int failures) {
         if (failures > ORDINARY_FAILURES && receiver.failures().isDue()) {
             log.warn(
                     "{} does not take samples of tenant {}, which wait: {}",
@@ -240,7 +240,7 @@ final class Delivery {
         Duration grown = backoff.after(failures);
         Duration pause = unavailable.pause().compareTo(grown) > 0 ? unavailable.pause() : grown;
         try {
-            // If the process ends meanwhile, there is one more attempt.
+            // A shutdown ends the pause, and allows one more attempt.
             var _ = closing.await(pause.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -248,16 +248,16 @@ final class Delivery {
         }
     }
 
-    /** Leaves in the queue whatever is not under way. */
+    /** Stops sending. Requests that are not in flight stay in the queue. */
     void giveUp() {
         givenUp = true;
     }
 
     /**
-     * Waits until nothing is under way.
+     * Waits until no request is in flight.
      *
-     * @param deadline of {@link System#nanoTime}
-     * @return false if something still is
+     * @param deadline in {@link System#nanoTime}
+     * @return false if the deadline passed
      */
     synchronized boolean awaitEnd(long deadline) throws InterruptedException {
         while (running) {

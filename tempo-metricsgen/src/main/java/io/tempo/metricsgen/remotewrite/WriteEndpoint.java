@@ -27,10 +27,10 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 
 /**
- * A place that samples are written to: an item of {@code metrics_generator.storage.remote_write}.
- * Makes one attempt at a time for each request; whoever calls repeats it. Thread-safe.
+ * A remote write endpoint: an item of {@code metrics_generator.storage.remote_write}. Each call
+ * makes one attempt; the caller retries. Thread-safe.
  */
-final class Receiver implements AutoCloseable {
+final class WriteEndpoint implements AutoCloseable {
 
     private static final String TENANT = "X-Scope-OrgID";
 
@@ -48,30 +48,30 @@ final class Receiver implements AutoCloseable {
 
     private static final int MOST_WORDS = 400;
 
-    /** A receiver that asks for a longer pause gets this one. */
+    /** The upper limit on a pause that a receiver asks for. */
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(5);
 
     private final RemoteWriteConfig config;
     private final String name;
     private final ReceiverUrl url;
-    private final Authenticator authenticator;
+    private final RequestAuthenticator authenticator;
     private final boolean addTenant;
     private final Function<TenantId, Map<String, Secret>> tenantHeaders;
-    private final Transport transport;
+    private final HttpPoster transport;
     private final List<RelabelRule> relabelling;
     private final Semaphore requests;
     private final LogPace failures = new LogPace();
     private final LogPace losses = new LogPace();
 
-    private Receiver(
+    private WriteEndpoint(
             RemoteWriteConfig config,
             String name,
             ReceiverUrl url,
-            Authenticator authenticator,
+            RequestAuthenticator authenticator,
             List<RelabelRule> relabelling,
             boolean addTenant,
             Function<TenantId, Map<String, Secret>> tenantHeaders,
-            Transport transport) {
+            HttpPoster transport) {
         this.config = config;
         this.name = name;
         this.url = url;
@@ -88,10 +88,10 @@ final class Receiver implements AutoCloseable {
      *
      * @param position in the list of receivers, from 0
      * @param addTenant whether the tenant is named in a header
-     * @param tenantHeaders of the tenant's limits; asked for each request
-     * @throws IOException naming the key of what cannot be used
+     * @param tenantHeaders from the tenant's limits; read for each request
+     * @throws IOException naming the invalid key
      */
-    static Receiver of(
+    static WriteEndpoint of(
             int position,
             RemoteWriteConfig config,
             boolean addTenant,
@@ -106,15 +106,15 @@ final class Receiver implements AutoCloseable {
             }
         }
 
-        return new Receiver(
+        return new WriteEndpoint(
                 config,
                 config.name().isEmpty() ? String.valueOf(position) : config.name(),
                 url,
-                Credentials.of(key, config, url.user()),
+                RequestAuthenticators.of(key, config, url.user()),
                 relabelling(key, config),
                 addTenant,
                 tenantHeaders,
-                new Transport(
+                new HttpPoster(
                         key, url, config.tlsConfig(), config.proxy(), config.remoteTimeout()));
     }
 
@@ -136,9 +136,9 @@ final class Receiver implements AutoCloseable {
     /**
      * Sends a request once.
      *
-     * @param body as the format has it, compressed
+     * @param body encoded and compressed
      */
-    Answer send(TenantId tenant, RequestFormat format, byte[] body) {
+    WriteOutcome send(TenantId tenant, RequestFormat format, byte[] body) {
         try {
             AggregatedHttpResponse response = post(url, tenant, format, body);
             Optional<ReceiverUrl> moved = moved(response);
@@ -155,15 +155,15 @@ final class Receiver implements AutoCloseable {
                 cause = next;
             }
             String message = cause.getMessage();
-            return new Answer.Unavailable(
+            return new WriteOutcome.Unavailable(
                     message == null ? cause.getClass().getSimpleName() : oneLine(message),
                     Duration.ZERO);
         }
     }
 
     /**
-     * Where the request belongs instead. Only the redirects that keep its method and body count: a
-     * GET of any page would look like success. Other hosts must not get the credentials.
+     * The target of a redirect. Only redirects that keep the method and body are followed, because
+     * a GET of any page would look like success. Other hosts must not get the credentials.
      */
     private Optional<ReceiverUrl> moved(AggregatedHttpResponse response) throws IOException {
         String location = response.headers().get(HttpHeaderNames.LOCATION, "");
@@ -199,7 +199,7 @@ final class Receiver implements AutoCloseable {
         return transport.post(to, headers.build(), body);
     }
 
-    private Answer answer(AggregatedHttpResponse response, RequestFormat format) {
+    private WriteOutcome answer(AggregatedHttpResponse response, RequestFormat format) {
         HttpStatus status = response.status();
         if (status.isSuccess()) {
             boolean understood =
@@ -207,8 +207,8 @@ final class Receiver implements AutoCloseable {
                             || response.headers().names().stream()
                                     .anyMatch(header -> header.toString().endsWith("-written"));
             return understood
-                    ? new Answer.Accepted()
-                    : new Answer.Refused(
+                    ? new WriteOutcome.Accepted()
+                    : new WriteOutcome.Refused(
                             "it does not know remote write 2.0; set protobuf_message to"
                                     + " prometheus.WriteRequest");
         }
@@ -226,9 +226,9 @@ final class Receiver implements AutoCloseable {
         boolean tooMany = status.equals(HttpStatus.TOO_MANY_REQUESTS);
         if (status.isServerError() || (tooMany && config.queueConfig().retryOnHttp429())) {
             String pause = response.headers().get(HttpHeaderNames.RETRY_AFTER);
-            return new Answer.Unavailable(reason, pause(pause, Instant.now()));
+            return new WriteOutcome.Unavailable(reason, pause(pause, Instant.now()));
         }
-        return new Answer.Refused(reason);
+        return new WriteOutcome.Refused(reason);
     }
 
     /**
@@ -259,13 +259,13 @@ final class Receiver implements AutoCloseable {
                 : pause.compareTo(LONGEST_PAUSE) > 0 ? LONGEST_PAUSE : pause;
     }
 
-    /** Another's words as part of a log's line. */
+    /** Shortens a receiver's response to fit into a log line. */
     private static String oneLine(String text) {
         String line = text.replaceAll("[\\p{Cntrl}\\s]+", " ").strip();
         return line.length() <= MOST_WORDS ? line : line.substring(0, MOST_WORDS) + "…";
     }
 
-    /** As configured, or its place in the list. */
+    /** The configured name, or the position in the list. */
     String name() {
         return name;
     }
@@ -279,27 +279,27 @@ final class Receiver implements AutoCloseable {
         return config;
     }
 
-    /** What is done to the labels of each series, in this order. */
+    /** The relabeling rules, in order. */
     List<RelabelRule> relabelling() {
         return relabelling;
     }
 
-    /** One for each request that may be under way at the same time, whoever's it is. */
+    /** One permit for each request in flight, shared by all tenants. */
     Semaphore requests() {
         return requests;
     }
 
-    /** For what goes wrong, and may go well later. */
+    /** Limits the log lines about retryable failures. */
     LogPace failures() {
         return failures;
     }
 
-    /** For samples that are lost. */
+    /** Limits the log lines about lost samples. */
     LogPace losses() {
         return losses;
     }
 
-    /** Breaks off requests that are under way. */
+    /** Aborts the requests in flight. */
     @Override
     public void close() {
         transport.close();

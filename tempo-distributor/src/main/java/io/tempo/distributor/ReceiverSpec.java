@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /** A configured receiver: where it listens, and which formats it takes. */
-sealed interface Receiver {
+sealed interface ReceiverSpec {
 
     /** Its key below {@code distributor.receivers}. */
     String name();
@@ -60,28 +60,29 @@ sealed interface Receiver {
      * @param formats the first one that matches a request is used
      */
     record Http(String name, ReceiversConfig.Http server, String route, List<HttpFormat> formats)
-            implements Receiver {}
+            implements ReceiverSpec {}
 
     record Grpc(String name, ReceiversConfig.Grpc server, String method, WireFormat wire)
-            implements Receiver {}
+            implements ReceiverSpec {}
 
     record Udp(String name, ReceiversConfig.Udp socket, String transport, WireFormat wire)
-            implements Receiver {}
+            implements ReceiverSpec {}
 
-    record Kafka(String name, KafkaReceiverConfig consumer, WireFormat wire) implements Receiver {}
+    record Kafka(String name, KafkaReceiverConfig consumer, WireFormat wire)
+            implements ReceiverSpec {}
 
     /** The receivers of a configuration. */
-    static List<Receiver> all(ReceiversConfig config) {
-        List<Receiver> all = new ArrayList<>();
-        config.otlpHttp().map(Receiver::otlpHttp).ifPresent(all::add);
-        config.otlpGrpc().map(Receiver::otlpGrpc).ifPresent(all::add);
-        config.zipkin().map(Receiver::zipkin).ifPresent(all::add);
+    static List<ReceiverSpec> all(ReceiversConfig config) {
+        List<ReceiverSpec> all = new ArrayList<>();
+        config.otlpHttp().map(ReceiverSpec::otlpHttp).ifPresent(all::add);
+        config.otlpGrpc().map(ReceiverSpec::otlpGrpc).ifPresent(all::add);
+        config.zipkin().map(ReceiverSpec::zipkin).ifPresent(all::add);
         config.jaeger().ifPresent(jaeger -> addJaeger(jaeger.protocols(), all));
-        config.kafka().map(Receiver::kafka).ifPresent(all::add);
+        config.kafka().map(ReceiverSpec::kafka).ifPresent(all::add);
         return all;
     }
 
-    private static Receiver otlpHttp(ReceiversConfig.OtlpHttp http) {
+    private static ReceiverSpec otlpHttp(ReceiversConfig.OtlpHttp http) {
         return new Http(
                 "otlp.protocols.http",
                 http.server(),
@@ -91,7 +92,7 @@ sealed interface Receiver {
                         new HttpFormat("http", "application/json", new OtlpJsonFormat())));
     }
 
-    private static Receiver otlpGrpc(ReceiversConfig.Grpc grpc) {
+    private static ReceiverSpec otlpGrpc(ReceiversConfig.Grpc grpc) {
         return new Grpc(
                 "otlp.protocols.grpc",
                 grpc,
@@ -100,7 +101,7 @@ sealed interface Receiver {
     }
 
     /** Exporters are often given only a host and a port, so every path is taken. */
-    private static Receiver zipkin(ReceiversConfig.Zipkin zipkin) {
+    private static ReceiverSpec zipkin(ReceiversConfig.Zipkin zipkin) {
         boolean parse = zipkin.parseStringTags();
         Predicate<String> v1 = path -> path.contains("api/v1/spans");
         return new Http(
@@ -118,7 +119,7 @@ sealed interface Receiver {
                         new HttpFormat("http_v2_json", null, http(new ZipkinJson(false, parse)))));
     }
 
-    private static void addJaeger(ReceiversConfig.JaegerProtocols jaeger, List<Receiver> all) {
+    private static void addJaeger(ReceiversConfig.JaegerProtocols jaeger, List<ReceiverSpec> all) {
         String prefix = "jaeger.protocols.";
         WireFormat request = new ConvertedFormat(JaegerProtobuf.REQUEST, false);
         String method = "/jaeger.api_v2.CollectorService/PostSpans";
@@ -146,7 +147,7 @@ sealed interface Receiver {
                 .ifPresent(udp -> all.add(udp("thrift_binary", udp, JaegerThrift.BINARY_DATAGRAM)));
     }
 
-    private static Receiver udp(String protocol, ReceiversConfig.Udp udp, SpanDecoder decoder) {
+    private static ReceiverSpec udp(String protocol, ReceiversConfig.Udp udp, SpanDecoder decoder) {
         return new Udp(
                 "jaeger.protocols." + protocol,
                 udp,
@@ -158,7 +159,7 @@ sealed interface Receiver {
         return new ConvertedFormat(decoder, true);
     }
 
-    private static Receiver kafka(KafkaReceiverConfig kafka) {
+    private static ReceiverSpec kafka(KafkaReceiverConfig kafka) {
         WireFormat wire =
                 switch (kafka.effectiveEncoding()) {
                     case "otlp_json" -> new OtlpJsonFormat();

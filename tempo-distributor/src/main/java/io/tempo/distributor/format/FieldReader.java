@@ -6,7 +6,7 @@ import io.tempo.core.server.RequestException;
 import java.util.concurrent.TimeUnit;
 
 /** The common part of the readers of Thrift, protobuf and JSON: errors, and the size of a span. */
-abstract sealed class Fields permits ThriftFields, ProtobufFields, JsonFields {
+abstract sealed class FieldReader permits ThriftFields, ProtobufFields, JsonFields {
 
     /**
      * A span is held as objects until it is complete, and an empty field of two bytes becomes an
@@ -22,11 +22,11 @@ abstract sealed class Fields permits ThriftFields, ProtobufFields, JsonFields {
     /**
      * @param format its name in errors
      */
-    Fields(String format) {
+    FieldReader(String format) {
         this.format = format;
     }
 
-    /** Where the reader is, for errors: {@code byte 12 (Span, field 3)}. */
+    /** The reader's position, for errors: {@code byte 12 (Span, field 3)}. */
     abstract String place();
 
     /** The refusal of the message, because of the field that is being read. */

@@ -14,14 +14,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Draws a trace as ASCII text: a time bar and a line for each span, children below parents. */
-final class Waterfall {
+final class TraceDrawing {
 
     private static final int BAR_WIDTH = 24;
     private static final int MAX_SPANS = 50;
 
     private record Row(Span span, int depth) {}
 
-    private Waterfall() {}
+    private TraceDrawing() {}
 
     static String of(Trace trace) {
         List<Span> spans = trace.spans();

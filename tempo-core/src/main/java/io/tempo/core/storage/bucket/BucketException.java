@@ -3,7 +3,7 @@ package io.tempo.core.storage.bucket;
 import java.io.IOException;
 
 /** A failed request to a {@link Bucket}. The message is the reason alone, without the object. */
-public final class RequestException extends IOException {
+public final class BucketException extends IOException {
 
     private static final long serialVersionUID = 1L;
 
@@ -45,7 +45,7 @@ public final class RequestException extends IOException {
      * @param reason without secrets
      * @param cause the exception of the vendor's library; may be null
      */
-    public RequestException(Kind kind, String reason, Throwable cause) {
+    public BucketException(Kind kind, String reason, Throwable cause) {
         super(reason, cause);
         this.kind = kind;
     }

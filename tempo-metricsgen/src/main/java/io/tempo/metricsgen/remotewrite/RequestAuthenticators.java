@@ -16,10 +16,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Chooses a receiver's {@link Authenticator}. Files are read for each request, so that a secret can
- * be replaced while the process runs.
+ * Chooses a receiver's {@link RequestAuthenticator}. Files are read for each request, so that a
+ * secret can be replaced while the process runs.
  */
-final class Credentials {
+final class RequestAuthenticators {
 
     /** Gives the header's value. */
     @FunctionalInterface
@@ -27,16 +27,16 @@ final class Credentials {
         String value() throws IOException;
     }
 
-    private Credentials() {}
+    private RequestAuthenticators() {}
 
     /**
      * The one configured method of authentication.
      *
      * @param key of the receiver, for errors
-     * @param urlUser user and password of the URL, which count if there is nothing else
-     * @throws IOException if there is more than one way, or a file cannot be read
+     * @param urlUser user and password of the URL, used if no other method is configured
+     * @throws IOException if more than one method is configured, or a file cannot be read
      */
-    static Authenticator of(String key, RemoteWriteConfig config, Optional<String> urlUser)
+    static RequestAuthenticator of(String key, RemoteWriteConfig config, Optional<String> urlUser)
             throws IOException {
         List<Source> sources = new ArrayList<>();
         config.basicAuth()
@@ -101,7 +101,7 @@ final class Credentials {
                         .encodeToString(userAndPassword.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** A text of the configuration, or of a file that it names. */
+    /** A secret from the configuration, or from a file that it names. */
     record Value(String key, Secret text, String file) {
 
         String get() throws IOException {

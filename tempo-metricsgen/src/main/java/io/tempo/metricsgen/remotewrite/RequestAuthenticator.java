@@ -4,8 +4,8 @@ import com.linecorp.armeria.common.HttpHeadersBuilder;
 
 import java.io.IOException;
 
-/** Adds proof of identity to the requests to one receiver. Thread-safe. */
-interface Authenticator extends AutoCloseable {
+/** Authenticates the requests to one receiver. Thread-safe. */
+interface RequestAuthenticator extends AutoCloseable {
 
     /**
      * Sets the headers for one attempt.

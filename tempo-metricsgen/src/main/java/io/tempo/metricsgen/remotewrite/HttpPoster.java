@@ -33,9 +33,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Posts to one server over HTTP/1.1, with its TLS settings and proxy. Thread-safe. */
-final class Transport implements AutoCloseable {
+final class HttpPoster implements AutoCloseable {
 
-    /** Longer than collections are apart, so that connections are reused. */
+    /** Longer than the collection interval, so that connections are reused. */
     private static final Duration IDLE = Duration.ofMinutes(2);
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
@@ -59,7 +59,7 @@ final class Transport implements AutoCloseable {
      * @param timeout of a request; zero for none
      * @throws IOException naming the key that cannot be used
      */
-    Transport(
+    HttpPoster(
             String key,
             ReceiverUrl url,
             Optional<RemoteWriteConfig.Tls> tls,
@@ -76,7 +76,7 @@ final class Transport implements AutoCloseable {
         }
         proxy.ifPresent(through -> builder.proxyConfig(through.tunnel()));
         connections = builder.build();
-        // java.net.URI knows no host with an underscore.
+        // java.net.URI rejects host names with an underscore.
         forwarding =
                 proxy.filter(
                                 through ->
@@ -84,7 +84,7 @@ final class Transport implements AutoCloseable {
                                                 && !through.url().isTls()
                                                 && !url.isTls()
                                                 && !url.host().contains("_"))
-                        .map(Transport::forwardingClient)
+                        .map(HttpPoster::forwardingClient)
                         .orElse(null);
     }
 
@@ -152,7 +152,7 @@ final class Transport implements AutoCloseable {
                         user ->
                                 request.header(
                                         HttpHeaderNames.PROXY_AUTHORIZATION.toString(),
-                                        Credentials.basic(user)));
+                                        RequestAuthenticators.basic(user)));
         try {
             HttpResponse<byte[]> response =
                     forwarding.send(
@@ -168,7 +168,7 @@ final class Transport implements AutoCloseable {
         }
     }
 
-    /** Aborts requests that are under way. */
+    /** Aborts the requests in flight. */
     @Override
     public void close() {
         connections.close();

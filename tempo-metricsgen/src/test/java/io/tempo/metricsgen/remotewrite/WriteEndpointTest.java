@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.time.Duration;
 import java.time.Instant;
 
-class ReceiverTest {
+class WriteEndpointTest {
 
     @ParameterizedTest
     @CsvSource({
@@ -25,7 +25,7 @@ class ReceiverTest {
         "'Sat, 01 Mar 2025 10:00:00 GMT', 300",
     })
     void readsHowLongToWait(String header, long seconds) {
-        assertThat(Receiver.pause(header, Instant.parse("2024-03-01T10:00:00Z")))
+        assertThat(WriteEndpoint.pause(header, Instant.parse("2024-03-01T10:00:00Z")))
                 .isEqualTo(Duration.ofSeconds(seconds));
     }
 }

@@ -9,25 +9,25 @@ import io.tempo.metricsgen.registry.RegistryLimits;
 import java.time.Duration;
 
 /**
- * What holds for a tenant now: its limits, and where they say nothing, the configuration.
+ * A tenant's effective settings: its limits, with the configuration as fallback.
  *
- * @param slack spans that ended so long before or after now are left out
- * @param collectionInterval how often series are handed over
- * @param collected whether they are
+ * @param slack spans that ended further from now than this are skipped
+ * @param collectionInterval how often series are collected
+ * @param collected whether collection is enabled
  */
-record TenantSettings(
+record GeneratorSettings(
         ProcessorSettings processors,
         RegistryLimits limits,
         Duration slack,
         Duration collectionInterval,
         boolean collected) {
 
-    static TenantSettings of(Config all, Limits tenant) {
+    static GeneratorSettings of(Config all, Limits tenant) {
         MetricsGeneratorConfig config = all.metricsGenerator();
         Limits.MetricsGenerator limits = tenant.metricsGenerator();
         int attributeBytes = tenant.ingestion().maxAttributeBytes();
         boolean entities = config.limiterType().equals("entity");
-        return new TenantSettings(
+        return new GeneratorSettings(
                 ProcessorSettings.of(config, limits),
                 new RegistryLimits(
                         entities ? 0 : limits.maxActiveSeries(),

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.LongAdder;
  *
  * <p>Cost: one look-up per resource of a request.
  */
-final class ServiceCounts {
+final class ServiceSpanCounts {
 
     static final int MAX_SERVICES = 1000;
 
@@ -61,7 +61,7 @@ final class ServiceCounts {
     private final Cache<Service, Counts> services =
             Caffeine.newBuilder().maximumSize(MAX_SERVICES).executor(Runnable::run).build();
 
-    /** Counts the spans of a request, valid or not; the result counts what becomes of them. */
+    /** Counts the spans of a request, valid or not; the result counts their outcome. */
     Request received(TenantId tenant, SpanBatch batch) {
         return new Request(tenant, batch);
     }

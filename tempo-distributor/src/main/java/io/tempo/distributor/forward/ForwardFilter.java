@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /** Removes the spans and span events that match any of a forwarder's conditions. Thread-safe. */
-final class DropFilter {
+final class ForwardFilter {
 
     private final List<Predicate<OttlItem>> spans;
     private final List<Predicate<OttlItem>> events;
@@ -25,7 +25,7 @@ final class DropFilter {
      * @param key of the configuration, for errors
      * @throws IOException naming a condition that is wrong or not supported
      */
-    DropFilter(String key, ForwarderConfig.Conditions config) throws IOException {
+    ForwardFilter(String key, ForwarderConfig.Conditions config) throws IOException {
         spans = parse(key + ".span", config.span(), false);
         events = parse(key + ".spanevent", config.spanevent(), true);
     }
