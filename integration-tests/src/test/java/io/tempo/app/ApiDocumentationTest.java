@@ -11,11 +11,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Holds {@code docs/api.md} to what is served. */
+/** Checks that {@code docs/api.md} has every route, and {@code docs/cli.md} every command. */
 class ApiDocumentationTest {
 
-    private static String document() throws Exception {
-        return Files.readString(Path.of("..", "docs", "api.md"));
+    private static String document(String name) throws Exception {
+        return Files.readString(Path.of("..", "docs", name));
     }
 
     @Test
@@ -32,7 +32,7 @@ class ApiDocumentationTest {
                             .toList();
         }
         assertThat(paths).hasSizeGreaterThan(15);
-        String document = document();
+        String document = document("api.md");
         for (String path : paths) {
             String written = path;
             if (path.startsWith("/tempopb.StreamingQuerier/")) {
@@ -54,7 +54,7 @@ class ApiDocumentationTest {
 
     @Test
     void everyPartOfTheCommandLineIsExplained() throws Exception {
-        String document = document();
+        String document = document("cli.md");
         for (CommandLine command : Main.commandLine().getSubcommands().values()) {
             String name = command.getCommandName();
             assertThat(document).contains("`tempo " + name);
