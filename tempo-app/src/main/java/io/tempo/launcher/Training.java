@@ -137,7 +137,6 @@ final class Training {
             send("http", ports[1], "bulk", 250_000);
             send("http", ports[1], "fleet", 50_000);
             send("grpc", ports[2], "bulk", 20_000);
-            send("http", ports[1], "keys", 20_000);
             queries.ask();
             server.destroy();
             await(server, "the server");
