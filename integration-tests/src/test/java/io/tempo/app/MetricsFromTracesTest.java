@@ -190,6 +190,29 @@ class MetricsFromTracesTest {
     }
 
     @Test
+    void labelsAreCutLikeStoredAttributes() throws Exception {
+        String yaml =
+                "overrides: {defaults: {ingestion: {max_attribute_bytes: 20}, metrics_generator:"
+                        + " {processors: [span-metrics]}}}";
+        try (TestTempo tempo = TestTempo.start(folder.resolve("cut"), yaml)) {
+            ResourceSpans.Builder spans = service("s".repeat(30));
+            add(spans, span(0, 1, 0, SpanKind.SPAN_KIND_SERVER, "GET", 1));
+            tempo.send(
+                    "application/x-protobuf",
+                    ExportTraceServiceRequest.newBuilder()
+                            .addResourceSpans(spans)
+                            .build()
+                            .toByteArray());
+
+            Eventually.passes(
+                    "the span is counted",
+                    () ->
+                            assertThat(tempo.get("/generator/metrics").body())
+                                    .contains("service=\"" + "s".repeat(20) + "\""));
+        }
+    }
+
+    @Test
     void seriesThatAreScraped() {
         Eventually.passes(
                 "each edge has its requests",

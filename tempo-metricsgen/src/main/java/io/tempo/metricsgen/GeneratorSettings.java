@@ -25,17 +25,14 @@ record GeneratorSettings(
     static GeneratorSettings of(Config all, Limits tenant) {
         MetricsGeneratorConfig config = all.metricsGenerator();
         Limits.MetricsGenerator limits = tenant.metricsGenerator();
-        int attributeBytes = tenant.ingestion().maxAttributeBytes();
+
         boolean entities = config.limiterType().equals("entity");
         return new GeneratorSettings(
                 ProcessorSettings.of(config, limits),
                 new RegistryLimits(
                         entities ? 0 : limits.maxActiveSeries(),
                         entities ? limits.maxActiveEntities() : 0,
-                        limits.maxCardinalityPerLabel(),
-                        attributeBytes > 0
-                                ? attributeBytes
-                                : all.distributor().maxAttributeBytes()),
+                        limits.maxCardinalityPerLabel()),
                 either(limits.ingestionTimeRangeSlack(), config.metricsIngestionTimeRangeSlack()),
                 either(limits.collectionInterval(), config.registry().collectionInterval()),
                 !limits.disableCollection());

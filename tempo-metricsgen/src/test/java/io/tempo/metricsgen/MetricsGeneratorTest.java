@@ -337,13 +337,12 @@ class MetricsGeneratorTest {
     }
 
     @Test
-    void labelsAreCutAsAttributesAreAndBucketsAreSorted() throws IOException {
+    void labelNamesAreCutNumbersArePlainAndBucketsAreSorted() throws IOException {
         String longName = "n".repeat(1030);
         start(
                 "processor: {span_metrics: {dimensions: [user, total, %s], histogram_buckets: [2, 0.5, 2]}}"
                         .formatted(longName),
-                "overrides: {shop: {ingestion: {max_attribute_bytes: 4}, metrics_generator:"
-                        + " {processors: [span-metrics]}}}");
+                "overrides: {shop: {metrics_generator:" + " {processors: [span-metrics]}}}");
         generator.add(
                 SHOP,
                 new SentSpans()
@@ -364,7 +363,7 @@ class MetricsGeneratorTest {
                 .singleElement()
                 .asString()
                 .contains(
-                        "user=\"abcd\"",
+                        "user=\"abcdefg\"",
                         "total=\"25000000.5\"",
                         "span_name=\"GET /basket\"",
                         "," + "n".repeat(1024) + "=\"v\"");

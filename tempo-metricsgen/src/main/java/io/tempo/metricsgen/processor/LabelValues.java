@@ -51,8 +51,7 @@ final class LabelValues {
     int of(AttributeValue value) {
         return switch (value.type()) {
             case ValueType.NIL -> 0;
-            case ValueType.STRING ->
-                    registry.value(value.bytes(), value.offset(), storedLength(value));
+            case ValueType.STRING -> registry.value(value.bytes(), value.offset(), value.length());
             case ValueType.BOOL -> value.number() != 0 ? yes : no;
             default -> {
                 beginJoin();
@@ -62,10 +61,6 @@ final class LabelValues {
         };
     }
 
-    private int storedLength(AttributeValue string) {
-        return registry.attributeLength(string.bytes(), string.offset(), string.length());
-    }
-
     /** Starts a text that is joined from several values. */
     void beginJoin() {
         joinedLength = 0;
@@ -73,7 +68,7 @@ final class LabelValues {
 
     void join(AttributeValue value) {
         switch (value.type()) {
-            case ValueType.STRING -> join(value.bytes(), value.offset(), storedLength(value));
+            case ValueType.STRING -> join(value.bytes(), value.offset(), value.length());
             case ValueType.INT -> joinNumber(value.number());
             default -> {
                 byte[] text = value.text().getBytes(StandardCharsets.UTF_8);

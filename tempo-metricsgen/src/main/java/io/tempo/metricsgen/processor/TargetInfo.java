@@ -4,6 +4,7 @@ import io.tempo.core.config.MetricsGeneratorConfig;
 import io.tempo.core.otlp.AttributeCursor;
 import io.tempo.core.otlp.AttributeKeys;
 import io.tempo.core.otlp.SpanFields;
+import io.tempo.core.otlp.TruncationMarks;
 import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.SeriesGroup;
 
@@ -68,7 +69,8 @@ final class TargetInfo {
                         List.of(
                                 SpanMetricsSettings.SERVICE_NAME,
                                 SpanMetricsSettings.SERVICE_NAMESPACE,
-                                SpanMetricsSettings.SERVICE_INSTANCE));
+                                SpanMetricsSettings.SERVICE_INSTANCE,
+                                TruncationMarks.ATTRIBUTES));
         names.addAll(config.targetInfoExcludedDimensions());
         excluded =
                 names.stream()
@@ -134,7 +136,7 @@ final class TargetInfo {
 
     private int name(AttributeCursor attributes) {
         int from = attributes.keyOffset();
-        int bytes = registry.attributeLength(attributes.bytes(), from, attributes.keyLength());
+        int bytes = attributes.keyLength();
         if (name.length <= bytes) {
             name = new byte[bytes * 2];
         }

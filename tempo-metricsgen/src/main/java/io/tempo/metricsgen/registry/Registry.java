@@ -168,11 +168,6 @@ public final class Registry implements AutoCloseable {
         return texts.intern(bytes, offset, cut(bytes, offset, length, settings.maxValueBytes()));
     }
 
-    /** The length of an attribute's key or string value after {@code max_attribute_bytes}. */
-    public int attributeLength(byte[] bytes, int offset, int length) {
-        return cut(bytes, offset, length, limits.attributeBytes());
-    }
-
     private static int cut(byte[] bytes, int offset, int length, int most) {
         if (most == 0 || length <= most) {
             return length;

@@ -6,11 +6,8 @@ package io.tempo.metricsgen.registry;
  * @param activeSeries Prometheus' series: a histogram has one for each bucket, and two more
  * @param entities distinct label sets
  * @param valuesPerLabel distinct values of one label
- * @param attributeBytes the tenant's {@code max_attribute_bytes}: labels get attributes as they are
- *     stored
  */
-public record RegistryLimits(
-        int activeSeries, int entities, int valuesPerLabel, int attributeBytes) {
+public record RegistryLimits(int activeSeries, int entities, int valuesPerLabel) {
 
-    public static final RegistryLimits NONE = new RegistryLimits(0, 0, 0, 0);
+    public static final RegistryLimits NONE = new RegistryLimits(0, 0, 0);
 }

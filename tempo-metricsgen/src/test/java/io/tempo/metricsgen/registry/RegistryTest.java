@@ -134,7 +134,7 @@ class RegistryTest {
 
     @Test
     void whatIsTooMuchGoesToOneSeries() {
-        registry.limits(new RegistryLimits(3, 0, 0, 0));
+        registry.limits(new RegistryLimits(3, 0, 0));
         SeriesGroup group = registry.group(true);
         CounterColumn calls = group.counter("calls_total", "Calls");
         CounterColumn failures = group.optionalCounter("failures_total", "Failures");
@@ -161,7 +161,7 @@ class RegistryTest {
 
     @Test
     void labelSetsCanBeLimitedInstead() {
-        registry.limits(new RegistryLimits(0, 2, 0, 0));
+        registry.limits(new RegistryLimits(0, 2, 0));
         SeriesGroup group = registry.group(true);
         CounterColumn calls = group.counter("calls_total", "Calls");
         for (int i = 0; i < 5; i++) {
@@ -177,7 +177,7 @@ class RegistryTest {
 
     @Test
     void valuesOfALabelThatAreTooManyBecomeOne() {
-        registry.limits(new RegistryLimits(0, 0, 2, 0));
+        registry.limits(new RegistryLimits(0, 0, 2));
         SeriesGroup group = registry.group(true);
         CounterColumn calls = group.counter("calls_total", "Calls");
         for (int i = 0; i < 5; i++) {

@@ -32,8 +32,7 @@ class ProbesTest {
                     "block-version-not-checked-at-parse",
                     "dedicated-columns-bad-scope",
                     "receiver-unknown-not-checked",
-                    "kafka-sasl-bad-mechanism",
-                    "hedging"); // of a backend that there is not
+                    "kafka-sasl-bad-mechanism");
 
     record Probe(
             String id,
