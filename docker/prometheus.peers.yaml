@@ -1,4 +1,4 @@
-# What Prometheus scrapes in compose.peers.yaml: the process, and the metrics that it makes of traces.
+# The scrape targets of compose.peers.yaml: each process, and its metrics from traces.
 global:
   scrape_interval: 15s
 scrape_configs:

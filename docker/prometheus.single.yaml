@@ -1,4 +1,4 @@
-# The scrape targets of compose.yaml: the process, and the metrics that it makes of traces.
+# The scrape targets of compose.yaml: the process, and its metrics from traces.
 global:
   scrape_interval: 15s
 scrape_configs:

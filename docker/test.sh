@@ -105,7 +105,7 @@ give_up() { # NAME MESSAGE
     fail "$2"
 }
 
-# Repeats a question until its answer contains a text, for as long as the container runs.
+# Repeats a command until its output contains a text, for as long as the container runs.
 await() { # NAME TEXT COMMAND...
     local name=$1 text=$2 answer='' end=$((SECONDS + 120))
     shift 2
@@ -116,7 +116,7 @@ await() { # NAME TEXT COMMAND...
     give_up "$name" "$* in $name: expected $text, got $answer"
 }
 
-stop() { # NAME: with SIGTERM, and expects an orderly end
+stop() { # NAME: with SIGTERM, and expects a clean exit
     run stop -t 90 "$1" > /dev/null
     local code
     code=$(run inspect -f '{{.State.ExitCode}}' "$1")
@@ -183,7 +183,7 @@ checks_server() {
 # shellcheck source=docker/kafka.sh
 . "$checkout/docker/kafka.sh"
 
-# Those that share another's network first.
+# First the containers that share another one's network.
 remove_containers() {
     local container
     for container in $(run ps -aq --sort created | tac); do

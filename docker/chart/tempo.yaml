@@ -1,4 +1,4 @@
-# What Tempo's Helm chart writes by default into the /conf/tempo.yaml of all components, for
+# The default /conf/tempo.yaml that Tempo's Helm chart gives all components, for
 # docker/test.sh. Here one partition is enough, and blocks are in a folder that all share.
 multitenancy_enabled: false
 usage_report:

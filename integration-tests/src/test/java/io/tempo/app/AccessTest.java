@@ -57,9 +57,9 @@ final class AccessTest {
                     .formatted(TRACE, Instant.now().getEpochSecond());
 
     /**
-     * What each route outside the receivers must require, by the first pattern that matches its
-     * method and path. This is independent of what the route declares, and a new route has to be
-     * added here.
+     * The required access of each route outside the receivers, by the first pattern that matches
+     * its method and path. This is independent of what the route declares, and a new route has to
+     * be added here.
      */
     private static final List<Map.Entry<String, Access>> POLICY =
             List.of(

@@ -35,20 +35,20 @@ final class BlockMerges implements AutoCloseable {
     private int merged;
 
     /**
-     * @param objects of the tempo; closed with this
+     * @param objects Tempo's object store; closed with this
      */
     BlockMerges(ObjectStore objects) {
         store = new BlockStore(objects, 1 << 20, 1 << 20, new ColumnCache(1 << 20));
     }
 
-    /** What a test asks; fails if an answer is wrong. */
+    /** The queries of a test; fails if an answer is wrong. */
     interface Questions {
         void ask() throws Exception;
     }
 
     /**
-     * Merges some blocks and deletes those that were merged before, and asks meanwhile, at least
-     * once. A question may meet the end of one round, never of several.
+     * Merges some blocks and deletes the inputs of earlier merges, and runs the queries meanwhile,
+     * at least once. A query may overlap the end of one round, never of several.
      */
     void whileAsking(Questions questions) throws Exception {
         Future<?> round =

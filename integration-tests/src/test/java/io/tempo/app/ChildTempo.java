@@ -81,7 +81,7 @@ final class ChildTempo implements AutoCloseable {
         return client;
     }
 
-    /** What it has written until now. */
+    /** Its output so far. */
     String output() {
         return process.output();
     }

@@ -46,9 +46,7 @@ abstract class ClusterContract {
     private static final int ASKED_BY_ID = 20;
     private static final int MERGED_BLOCKS = 5;
 
-    /**
-     * For each target the parts that must stop in this order: what takes in before what answers.
-     */
+    /** The parts of each target in shutdown order: ingest before queries. */
     private static final Map<String, List<String>> STOPPED =
             Map.of(
                     "distributor", List.of("distributor", "span-log", "server"),
@@ -88,7 +86,7 @@ abstract class ClusterContract {
         awaitGoldenTraces(frontend);
         askGoldenSet(frontend);
         aCursorFindsWhatArrives();
-        // Blocks alone, asked through another process that has nothing else.
+        // Queries only the blocks, through a process without recent data.
         try (TestTempo blocks = onlyBlocks(folder);
                 TempoClient client = blocks.client()) {
             awaitGoldenTraces(client);
@@ -131,13 +129,13 @@ abstract class ClusterContract {
                 query -> GoldenAnswers.check(query, client.get(GoldenAnswers.path(query))));
     }
 
-    /** What is done with one of many. */
+    /** An action on one item. */
     @FunctionalInterface
     private interface Step<T> {
         void run(T one) throws Exception;
     }
 
-    /** Does something with all of them, some at a time. */
+    /** Runs an action on all items, several at a time. */
     private static <T> void atOnce(List<T> all, Step<T> step) throws Exception {
         List<Future<?>> running = new ArrayList<>();
         try (ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE)) {
@@ -192,12 +190,12 @@ abstract class ClusterContract {
         member.awaitReady();
         everythingIsThereOnce(frontend);
         try (Load.Senders senders = startSenders()) {
-            // What is acknowledged later may be in the log only until the broker is back.
+            // Spans that are acknowledged later may be only in the log until the broker is back.
             Map<TraceId, Integer> read = load.acknowledged();
             isThereOnce(read, frontend);
             cluster.broker().kill();
             try {
-                // Answers may say by now that they lack the newest spans: these are not.
+                // Answers may now be marked as lacking the newest spans, but these spans are older.
                 Eventually.value(
                         "what was read is found without the broker",
                         () -> load.found(frontend.search("{}")),
@@ -295,7 +293,7 @@ abstract class ClusterContract {
         }
     }
 
-    /** Kills components under load and questions, waits for all, and starts them again. */
+    /** Kills components during ingest and queries, waits for all, and restarts them. */
     private void killed(TempoClient asked, String... names) throws Exception {
         List<TestCluster.Member> killed = Arrays.stream(names).map(cluster::member).toList();
         try (Asker asker = Asker.start(asked, load)) {
@@ -338,15 +336,16 @@ abstract class ClusterContract {
                 String::isEmpty);
     }
 
-    /** What lacks in the answers; empty if nothing does. */
+    /** The data that is missing from the answers; empty if there is none. */
     private String difference(Map<TraceId, Integer> acknowledged, TempoClient client)
             throws IOException, InterruptedException {
         Map<TraceId, Integer> found = load.found(client.search("{}"));
         OptionalLong count = client.wholeCount("{}");
         Map<TraceId, Integer> then = load.found(client.search("{}"));
         assertThat(count.orElse(0)).as("spans").isLessThanOrEqualTo(load.sentSpans());
-        // Only a whole count between two searches that agree can be compared. While spans come in,
-        // the other zone's live-store may have answered it, which knows more or fewer.
+        // A count can be compared only if it is complete and lies between two searches that agree.
+        // During ingest, the
+        // other zone's live-store may have answered it, which may be ahead or behind.
         boolean complete =
                 count.equals(OptionalLong.of(spans(found)))
                         && found.equals(then)

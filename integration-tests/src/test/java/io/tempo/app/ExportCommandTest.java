@@ -47,8 +47,8 @@ class ExportCommandTest {
     }
 
     /**
-     * What tells the spans of the file apart. Not their ids: a server gives those of calls that
-     * client and server share an id of their own.
+     * The fields that identify the spans of the file. Not their ids: the server assigns a new id to
+     * a span that shares its id with the client's.
      */
     private Set<String> spans() throws IOException {
         Set<String> spans = new HashSet<>();

@@ -36,7 +36,7 @@ final class MainProcess {
         archive = folder.resolve("tempo.jsa");
     }
 
-    /** What to run; with a heap of 256 MB. */
+    /** The command line, with a heap of 256 MB. */
     static ChildJvm.Command command(String... arguments) throws IOException {
         MainProcess process = shared();
         return ChildJvm.of(Main.class, arguments)
@@ -65,8 +65,8 @@ final class MainProcess {
     }
 
     /**
-     * The jar that users get, where this build has made it: it shows what is left out of it by
-     * mistake, and classes are found in it sooner than in two hundred jars.
+     * The packaged jar, if this build has made it: it reveals classes that are missing from it, and
+     * loads faster than two hundred jars.
      */
     private static String classPath(Path folder) throws IOException {
         URL location = Main.class.getProtectionDomain().getCodeSource().getLocation();
@@ -106,7 +106,7 @@ final class MainProcess {
         return jar;
     }
 
-    /** Runs a server that takes spans and answers, and ends it: then the archive is written. */
+    /** Runs a server with ingest and queries, and stops it, which writes the archive. */
     private void train(Path folder) throws IOException {
         try (ChildTempo tempo =
                 ChildTempo.start(

@@ -15,7 +15,7 @@ import java.util.List;
 /** Runs every script of {@code docs/sql.md}, on blocks and on an exported table. */
 class SqlDocumentationTest {
 
-    /** What the two sources have in common; entries of maps in one order. */
+    /** The columns that both sources have, with map entries sorted. */
     private static final String ALL_SPANS =
             """
             select trace_id, span_id, parent_span_id, service_name, name, kind, start_time,

@@ -43,7 +43,7 @@ class RandomSchedulesTest {
 
     private static final Logger LOGGER = Logger.getLogger("io.tempo");
 
-    /** Failures are told with their stacks, thousands of them. */
+    /** Thousands of failures would be logged with their stack traces. */
     @BeforeAll
     static void beSilent() {
         if (Long.getLong("schedule.seed") == null) {
@@ -155,7 +155,7 @@ class RandomSchedulesTest {
             }
         }
 
-        /** One cycle of a member, in whose midst others may have theirs. */
+        /** One cycle of a member, during which others may run theirs. */
         private void work(Member member) {
             if (member.working) {
                 return;

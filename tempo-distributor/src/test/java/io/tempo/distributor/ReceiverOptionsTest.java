@@ -37,7 +37,7 @@ class ReceiverOptionsTest {
                         .formatted(protocol, options));
     }
 
-    /** All that the server sends until it closes the connection. */
+    /** Everything that the server sends until it closes the connection. */
     private static byte[] untilClosed(String protocol, String options, String sent)
             throws IOException {
         try (TestReceivers receivers = otlp(protocol, options);

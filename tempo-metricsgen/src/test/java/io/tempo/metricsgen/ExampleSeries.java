@@ -42,7 +42,7 @@ final class ExampleSeries {
         return made;
     }
 
-    /** Hands over a moment at which everything has happened so many times; an even number. */
+    /** Writes one collection in which each event has occurred this many times; an even number. */
     void write(SampleSink sink, long timeMillis, int times) {
         all.clear();
         SeriesExemplar exemplar = times == 0 ? null : new SeriesExemplar(TRACE, 2.5, timeMillis);

@@ -178,7 +178,7 @@ class PrometheusTest {
         }
     }
 
-    /** Samples wait while it is away; what it refuses is counted, and holds up nothing. */
+    /** Samples are queued while it is down; refused ones are counted, and block nothing. */
     @Test
     void getsWhatItMissed(@TempDir Path folder) throws IOException {
         ExampleSeries series = new ExampleSeries("missed");

@@ -72,7 +72,7 @@ class TableRunTest {
         memory.takeAll(() -> false).close();
     }
 
-    /** Looks at a table, and at another one, for which there is too little memory at first. */
+    /** Scans a table, and another one for which there is too little memory at first. */
     private void visitTwo(TableRun run, int failures) {
         run.visit(this::open);
         run.visit(

@@ -20,7 +20,7 @@ class FaultsTest {
 
     private static final List<Long> SPANS = List.of(1L, 2L, 11L, 12L, 21L);
 
-    /** What becomes of a call. */
+    /** The outcome of a call. */
     enum Fault {
         REFUSED,
         ANSWER_LOST,
@@ -66,7 +66,7 @@ class FaultsTest {
         if (killed) {
             server = world.new Server("second");
         }
-        // What is left behind goes after a day, once it was seen twice.
+        // Leftovers are deleted after a day, once two passes have seen them.
         for (int hours : new int[] {1, 2, 23, 2, 2}) {
             world.pass(Duration.ofHours(hours));
             run(server);

@@ -25,7 +25,7 @@ class RetentionTest {
         world.policies.put(Simulation.TENANT, Simulation.keepFor(DAY.multipliedBy(2), ""));
     }
 
-    /** Goes on by hours, in each of which the server has its turn. */
+    /** Advances by hours, and runs the server's tasks in each. */
     private void pass(Duration time) throws IOException {
         for (long hours = time.toHours(); hours > 0; hours--) {
             world.pass(HOUR);

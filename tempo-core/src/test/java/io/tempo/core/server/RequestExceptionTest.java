@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionException;
 
 class RequestExceptionTest {
 
-    /** Exporters give up what is answered with another 5xx. */
+    /** Exporters drop a request that gets any other 5xx. */
     @Test
     void whoFindsNoMemoryIsAskedToTryAgain() {
         RequestException refusal =

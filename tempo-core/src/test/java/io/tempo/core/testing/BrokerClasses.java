@@ -43,7 +43,7 @@ final class BrokerClasses {
         return List.of(option, "-cp", jars.resolve("*").toString());
     }
 
-    /** Whether there is an archive; else a broker should end in order. */
+    /** Whether an archive exists; otherwise a broker should exit cleanly to write one. */
     boolean isArchived() {
         return !Files.isDirectory(jars) || Files.exists(archive);
     }
@@ -51,7 +51,7 @@ final class BrokerClasses {
     /** Keeps the archive of a broker that has ended, for all that start later. */
     void keep() throws IOException {
         if (!isArchived() && Files.exists(recorded)) {
-            // Others may read it at any moment, so it has to be there at once.
+            // Others may read it at any moment, so it must appear atomically.
             Path copy = Files.createTempFile(archive.getParent(), "classes", ".part");
             Files.copy(recorded, copy, StandardCopyOption.REPLACE_EXISTING);
             Files.move(copy, archive, StandardCopyOption.ATOMIC_MOVE);

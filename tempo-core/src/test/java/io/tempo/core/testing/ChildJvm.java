@@ -46,7 +46,7 @@ public final class ChildJvm implements AutoCloseable {
         var _ = process.onExit().thenRun(() -> RUNNING.remove(process));
     }
 
-    /** What to run; by default with the class path of this JVM and a heap of 256 MB. */
+    /** The command line; by default with the class path of this JVM and a heap of 256 MB. */
     public static final class Command {
 
         private final String mainClass;
@@ -80,7 +80,7 @@ public final class ChildJvm implements AutoCloseable {
         /**
          * Starts the process, and does not wait for anything.
          *
-         * @param output the file for its output, which is appended to what is there
+         * @param output the file for its output, which is appended to
          */
         public ChildJvm start(Path output) {
             List<String> command = new ArrayList<>();
@@ -156,7 +156,7 @@ public final class ChildJvm implements AutoCloseable {
         return found[0].toMatchResult();
     }
 
-    /** What the process, and those before it with the same file, have written until now. */
+    /** The output so far of this process, and of earlier ones with the same file. */
     public String output() {
         try {
             // It may be in the middle of a character.

@@ -14,7 +14,7 @@ class ChildJvmTest {
 
     @TempDir private Path folder;
 
-    /** Says something, and waits where it is told to. */
+    /** Prints a line, and waits if its arguments say so. */
     static final class Talker {
 
         private Talker() {}

@@ -18,12 +18,12 @@ public final class Eventually {
 
     private static final long LONGEST_PAUSE_MILLIS = 50;
 
-    /** The longest pause where asking takes long itself. */
+    /** The longest pause between checks that are slow themselves. */
     private static final long MOST_AFTER_LONG_MILLIS = 1_000;
 
     private Eventually() {}
 
-    /** Holds or not. */
+    /** A condition. */
     @FunctionalInterface
     public interface Condition {
         boolean holds() throws Exception;
@@ -36,15 +36,15 @@ public final class Eventually {
     }
 
     /**
-     * Waits until a condition holds. What it throws ends the wait at once, failed.
+     * Waits until a condition holds. An exception from it fails the wait at once.
      *
-     * @param awaited what is awaited, for the message of a failure: "the server listens"
+     * @param awaited the condition in words, for the message of a failure: "the server listens"
      */
     public static void until(String awaited, Condition condition) {
         value(awaited, condition::holds, holds -> holds);
     }
 
-    /** Waits until assertions pass. Whatever they throw means not yet. */
+    /** Waits until assertions pass. Any exception from them causes another attempt. */
     public static void passes(String awaited, Assertions assertions) {
         value(
                 awaited,
@@ -65,8 +65,7 @@ public final class Eventually {
     /**
      * Waits for a value.
      *
-     * @param source is asked for the value again and again; what it throws ends the wait at once,
-     *     failed
+     * @param source is polled for the value; an exception from it fails the wait at once
      * @return the first value that is as expected
      */
     public static <T> T value(
@@ -84,7 +83,7 @@ public final class Eventually {
                 if (System.nanoTime() - start > PATIENCE_NANOS) {
                     throw failure("waited in vain until ", awaited, last);
                 }
-                // Leaves most of the machine to what is awaited.
+                // Leaves most of the CPU to the awaited work.
                 Thread.sleep(Math.max(pause, Math.min(4 * took, MOST_AFTER_LONG_MILLIS)));
             }
         } catch (InterruptedException e) {

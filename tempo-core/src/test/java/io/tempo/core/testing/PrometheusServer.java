@@ -118,12 +118,12 @@ public final class PrometheusServer implements AutoCloseable {
                                         && Files.isExecutable(Path.of(folder, "prometheus")));
     }
 
-    /** Where it listens: {@code http://127.0.0.1:12345}. */
+    /** Its address: {@code http://127.0.0.1:12345}. */
     public String url() {
         return "http://127.0.0.1:" + port;
     }
 
-    /** Where it takes remote write. */
+    /** Its remote write URL. */
     public String writeUrl() {
         return url() + "/api/v1/write";
     }
@@ -167,7 +167,7 @@ public final class PrometheusServer implements AutoCloseable {
         }
     }
 
-    /** Asks it to end, and waits until it has. */
+    /** Stops it gracefully, and waits for its exit. */
     public void stop() {
         process.destroy();
         awaitEnd();

@@ -16,7 +16,7 @@ public final class SharedBroker {
     /** The name of the resource that JUnit gives to one test class at a time. */
     public static final String LOCK = "io.tempo.core.testing.SharedBroker";
 
-    /** What the broker is called in its certificate. */
+    /** The broker's name in its certificate. */
     public static final String TLS_NAME = "broker.internal";
 
     private static SharedBroker shared;

@@ -19,7 +19,7 @@ public final class TestFolders implements TempDirFactory {
 
     private static final Path MEMORY = Path.of("/dev/shm");
 
-    /** Several times what the tests of all modules have at once. */
+    /** Several times the peak usage of all modules' tests. */
     private static final long ROOM = 4L << 30;
 
     @Override

@@ -23,7 +23,7 @@ final class ProcessorRun {
 
     /**
      * @param names of the processors, with commas
-     * @param yaml what block {@code metrics_generator.processor} has
+     * @param yaml the content of block {@code metrics_generator.processor}
      */
     ProcessorRun(String names, String yaml) {
         this(names, "", yaml);
@@ -72,12 +72,12 @@ final class ProcessorRun {
         return kept.values(start);
     }
 
-    /** How many series there would be with sanitized names, about. */
+    /** The estimated number of series with sanitized names. */
     long seriesWouldBe() {
         return registry.counts().seriesWouldBe();
     }
 
-    /** What there is besides series. */
+    /** The results other than series. */
     KeptSeries.Moment moment() {
         registry.collect(kept);
         return kept.last();

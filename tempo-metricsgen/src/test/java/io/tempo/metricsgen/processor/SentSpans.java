@@ -61,7 +61,7 @@ public final class SentSpans {
      * Adds a span.
      *
      * @param parent 0 for none
-     * @param more sets whatever else it has
+     * @param more sets its other fields
      */
     public SentSpans span(
             Span.SpanKind kind,

@@ -28,7 +28,7 @@ class RegistryProperties {
 
     private record Expected(double value, long updated) {}
 
-    /** Whatever comes, ends and comes again in whatever order: each series has what was added. */
+    /** Each series has the sum of its updates, in any order of starts, ends and restarts. */
     @Property(tries = 100, seed = "12")
     void seriesHaveWhatWasAddedSinceTheyBegan(@ForAll long seed) {
         Random random = new Random(seed);
@@ -58,7 +58,8 @@ class RegistryProperties {
             long now = registry.nowMillis();
             registry.collect(kept);
             registry.tidyTexts(texts -> {});
-            // What came since the last collection has not ended, however long ago that was.
+            // A series that was updated since the last collection has not ended, however long ago
+            // that was.
             Map<String, Double> values = new TreeMap<>(kept.last().values());
             expected.entrySet()
                     .removeIf(

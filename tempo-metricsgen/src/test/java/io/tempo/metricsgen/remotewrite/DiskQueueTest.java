@@ -51,7 +51,7 @@ class DiskQueueTest {
                 .toList();
     }
 
-    /** Takes and reads all that there is, moment by moment. */
+    /** Takes and reads all requests, one timestamp after another. */
     private static List<String> drain(DiskQueue queue) {
         List<String> all = new ArrayList<>();
         for (var taken = queue.take(3); !taken.isEmpty(); taken = queue.take(3)) {
@@ -166,8 +166,8 @@ class DiskQueueTest {
     }
 
     /**
-     * Whatever happens to its files, a queue opens, gives only what was put in, and takes more.
-     * What is cut or changed at one place costs at most the file behind it.
+     * After any damage to its files, a queue opens, returns only requests that were added, and
+     * accepts more. A cut or change at one offset loses at most the rest of that file.
      */
     @Property(tries = 60, seed = "11")
     void damageIsFoundAndLeftOut(@ForAll long seed) throws IOException {

@@ -23,7 +23,7 @@ final class FakeReceiver implements AutoCloseable {
     private volatile Function<Request, HttpResponse> answer =
             request -> HttpResponse.of(HttpStatus.NO_CONTENT);
 
-    /** What came in one request. */
+    /** The content of one request. */
     record Request(AggregatedHttpRequest http, List<SentSeries> series) {
 
         String header(String name) {

@@ -142,7 +142,7 @@ class RemoteWriteTest {
         assertThat(request.series().getFirst().type()).isEqualTo("COUNTER Calls.");
     }
 
-    /** It answers 204, but says of nothing that it was written. */
+    /** It answers 204, but its headers confirm no written samples. */
     @Test
     void noticesAReceiverThatDoesNotKnowVersion2() throws IOException {
         write(
@@ -169,7 +169,9 @@ class RemoteWriteTest {
         assertThat(receiver.requests().get(3).values()).containsExactly(8.0);
     }
 
-    /** Requests of one moment may be under way together, those of two moments never. */
+    /**
+     * Requests with the same timestamp may be in flight together, those with different ones never.
+     */
     @Test
     void keepsTheOrderOfMoments() throws IOException {
         AtomicInteger underWay = new AtomicInteger();
@@ -307,7 +309,7 @@ class RemoteWriteTest {
         awaitCounted("samples_failed_total", 1);
     }
 
-    /** One receiver is away, the other one gets everything; the first gets it when it is back. */
+    /** While one receiver is down, the other gets everything; the first gets it when it is back. */
     @Test
     void receiversDoNotWaitForEachOther() throws IOException {
         int port = FixedPorts.next();
@@ -330,7 +332,7 @@ class RemoteWriteTest {
         }
     }
 
-    /** What a receiver did not take before the end is there at the next start. */
+    /** Samples that a receiver did not accept before the shutdown are sent after the next start. */
     @Test
     void whatWaitsSurvivesARestart() throws IOException {
         receiver.answer(request -> HttpResponse.of(HttpStatus.INTERNAL_SERVER_ERROR));

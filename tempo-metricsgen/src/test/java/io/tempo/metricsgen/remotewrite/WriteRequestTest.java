@@ -23,7 +23,7 @@ import java.util.TreeMap;
 
 class WriteRequestTest {
 
-    /** What is written is read back, in requests of both versions that are used again. */
+    /** Requests of both versions are read back unchanged, also when they are reused. */
     @Property(tries = 40, seed = "7")
     void seriesAreReadBack(@ForAll long seed) {
         Random random = new Random(seed);

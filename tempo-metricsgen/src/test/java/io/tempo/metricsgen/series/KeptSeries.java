@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  */
 public class KeptSeries implements SampleSink {
 
-    /** What was handed over for one moment. */
+    /** The series of one timestamp. */
     public record Moment(
             long timeMillis,
             Map<String, Double> values,

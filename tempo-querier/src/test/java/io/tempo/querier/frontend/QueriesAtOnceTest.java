@@ -70,7 +70,7 @@ final class QueriesAtOnceTest {
         return new Random(seed);
     }
 
-    /** A query, and what queriers do with its jobs. */
+    /** A query, and the behaviour of queriers on its jobs. */
     private final class TestQuery {
         private final int number;
         private final Fate fate;
@@ -140,7 +140,7 @@ final class QueriesAtOnceTest {
                     new Answer.Places(List.of(place)), JobWork.NONE.withUnreadable(unreadable));
         }
 
-        /** Whether one more of the few attempts that a job has may come to nothing. */
+        /** Whether another of a job's few attempts may fail. */
         private boolean mayFail(int index) {
             return troubles[index].getAndUpdate(n -> Math.min(n + 1, ATTEMPTS - 1)) < ATTEMPTS - 1;
         }
@@ -176,7 +176,7 @@ final class QueriesAtOnceTest {
             }
         }
 
-        /** Asks, and checks how that ends. */
+        /** Runs the query, and checks its outcome. */
         Void ask() throws InterruptedException {
             Throwable failure = null;
             try (JobQueue.Admission admission = queue.admit("tenant-" + number % TENANTS)) {
@@ -276,7 +276,7 @@ final class QueriesAtOnceTest {
         public void dismiss() {}
     }
 
-    /** A job on a view, which is no more looked at once an outcome is told. */
+    /** A job on a view, which must not be read after the job's outcome is reported. */
     private record OnView(JobQueue.Assignment attempt, AtomicInteger underWay)
             implements JobQueue.Assignment {
 

@@ -85,7 +85,7 @@ class KafkaSpanSinkBrokerTest extends SpanSinkKit<KafkaBroker> {
         }
     }
 
-    /** Of an idempotent producer a batch that is refused may disturb those behind it. */
+    /** With an idempotent producer, a refused batch may disturb the batches after it. */
     @Test
     void recordsThatAreTooLargeDisturbNoOthers() throws Exception {
         try (Admin admin = broker.admin()) {

@@ -60,13 +60,13 @@ class OtherStoresTest {
 
     // ---- regions ----
 
-    /** How servers tell their region to who signs for another. */
+    /** How servers report their region to a client that signs for another one. */
     enum Tells {
         /** In the error: Amazon, MinIO, Garage. */
         ELEMENT,
         HEADER,
         MESSAGE,
-        /** To who asks for the bucket's location, whatever that signs for. */
+        /** In response to GetBucketLocation, whichever region the request is signed for. */
         LOCATION;
 
         Optional<Refusal> answer(Request request) {

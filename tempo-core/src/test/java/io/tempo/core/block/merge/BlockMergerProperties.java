@@ -134,7 +134,7 @@ class BlockMergerProperties {
 
     /**
      * A request with spans of traces that others have, too, and now and then with a parent or an id
-     * of theirs. No span ends before it starts: a block says only that such a one took no time.
+     * of theirs. No span ends before it starts: a block would store its duration as 0.
      */
     private static ExportTraceServiceRequest shared(
             ExportTraceServiceRequest request,

@@ -114,7 +114,7 @@ class TooLargeRecordsTest extends SpanSinkKit<SimulatedKafka> {
                 ScopeSpans.Builder scope = ScopeSpans.newBuilder();
                 int refused = 0;
                 for (int i = 1 + random.nextInt(60); i > 0; i--) {
-                    // Far enough from the limit for what else a record has.
+                    // Leaves room for the overhead of a record.
                     boolean tooLarge = random.nextInt(50) == 0;
                     int bytes = tooLarge ? most + 1 : random.nextInt(most / 2);
                     scope.addSpans(span(random.nextInt(1, 9), ++id, bytes));

@@ -33,12 +33,12 @@ final class SimulatedProcess {
         wall.advance(time);
     }
 
-    /** Somebody sets the clock. */
+    /** The wall clock is set. */
     void setClock(Duration by) {
         wall.advance(by);
     }
 
-    /** What a holder does every ten seconds, and who waits for the lease; true if it has it. */
+    /** The periodic step of a holder or a candidate; true if this process holds the lease. */
     boolean turn() throws IOException {
         if (lease != null) {
             try {
@@ -53,7 +53,7 @@ final class SimulatedProcess {
         return lease != null;
     }
 
-    /** Appends to the state what only the holder may. */
+    /** Appends to the state, which only the holder may do. */
     void act(String what) throws IOException {
         lease.update(state -> state.withArray("/done").add(what));
     }

@@ -15,7 +15,7 @@ final class AdminQuestions {
     private final int answerMillis;
     private boolean ended;
 
-    /** Carries a failure for which Kafka's client does not ask again, though others do. */
+    /** Carries a failure that Kafka's admin client does not retry, though other clients do. */
     @SuppressWarnings("serial")
     private static final class AtOnce extends RuntimeException {
         AtOnce(RetriableException cause) {
@@ -28,13 +28,13 @@ final class AdminQuestions {
         this.answerMillis = answerMillis;
     }
 
-    /** Asks nothing more; with the lock held. */
+    /** Stops retrying; called with the lock held. */
     void end() {
         ended = true;
         cluster.time.changed();
     }
 
-    /** Fails with what a question fails with, without asking again. */
+    /** Fails with the request's own failure, without a retry. */
     static <T> T atOnce(Supplier<T> question) {
         try {
             return question.get();

@@ -48,7 +48,7 @@ final class Cluster {
         return up;
     }
 
-    /** Brokers answer no more, and do nothing. */
+    /** The brokers stop responding. */
     void stop() {
         up = false;
         time.changed();
@@ -68,7 +68,7 @@ final class Cluster {
         }
     }
 
-    /** Throws what is tried again if there is no answer now. */
+    /** Throws a retriable exception while the brokers are down. */
     void requireAnswer() {
         if (!up) {
             throw new DisconnectException("no broker answers");
@@ -95,7 +95,7 @@ final class Cluster {
         return topic;
     }
 
-    /** The log of a partition that there is, whether it has a leader or not. */
+    /** The log of an existing partition, with or without a leader. */
     PartitionLog log(String topic, int partition) {
         return topics.get(topic).partitions().get(partition);
     }
@@ -188,21 +188,21 @@ final class Cluster {
         return groups;
     }
 
-    /** A group, which there is from now on. */
+    /** A group, which is created if it is missing. */
     ConsumerGroup group(String id) {
         return groups().computeIfAbsent(id, _ -> new ConsumerGroup(this));
     }
 
-    /** A group that there is, whether brokers answer or not. */
+    /** An existing group, even while the brokers are down. */
     ConsumerGroup existingGroup(String id) {
         return groups.get(id);
     }
 
     /**
-     * Checks a question about a group.
+     * Authorizes a request about a group.
      *
-     * @param user who asks; null if nobody has logged in, who may do everything
-     * @throws GroupAuthorizationException if that was denied
+     * @param user the caller; null for an anonymous one, which may do everything
+     * @throws GroupAuthorizationException if access is denied
      */
     void requireDescribe(String user, String group) {
         for (AclBinding acl : acls) {

@@ -42,11 +42,11 @@ final class ConsumerGroup {
     private int joins;
 
     /**
-     * What a member says when it joins.
+     * A member's join request.
      *
      * @param instance null if it is no static member
      * @param rebalanceMillis how long the others may take to join as well
-     * @param assignors it has, the preferred first
+     * @param assignors that it supports, the preferred one first
      * @param subscriptions for each of them, by name
      */
     record Join(
@@ -58,9 +58,9 @@ final class ConsumerGroup {
             Map<String, Subscription> subscriptions) {}
 
     /**
-     * What a member hears when all have joined.
+     * The join response, once all members have joined.
      *
-     * @param leads whether it has shared out the partitions
+     * @param leads whether this member has assigned the partitions
      */
     record Joined(int generation, String protocol, Assignment assignment, boolean leads) {}
 
@@ -72,7 +72,7 @@ final class ConsumerGroup {
         return state;
     }
 
-    /** How partitions are shared out; "" while that changes. */
+    /** The name of the assignor; "" during a rebalance. */
     String protocol() {
         return state == GroupState.STABLE ? protocol : "";
     }
@@ -81,7 +81,7 @@ final class ConsumerGroup {
         return members.values();
     }
 
-    // ---- members come ----
+    // ---- joining ----
 
     /**
      * A member joins, or joins again.
@@ -102,7 +102,7 @@ final class ConsumerGroup {
             }
             members.put(member.id(), member);
             if (former != null && state == GroupState.STABLE) {
-                return member.id(); // it has what it had
+                return member.id(); // it keeps its assignment
             }
         } else {
             member = member(memberId, join.instance());
@@ -192,7 +192,7 @@ final class ConsumerGroup {
     }
 
     /**
-     * What a member has been given; null while others have to join.
+     * A member's assignment; null while others have to join.
      *
      * @throws ApiException as {@link #join}
      */
@@ -204,7 +204,7 @@ final class ConsumerGroup {
     }
 
     /**
-     * What a heartbeat is answered.
+     * Handles a heartbeat.
      *
      * @throws FencedInstanceIdException if another has joined by its name
      * @throws UnknownMemberIdException if it is not a member any more
@@ -221,7 +221,7 @@ final class ConsumerGroup {
         }
     }
 
-    // ---- members go ----
+    // ---- leaving ----
 
     /** A member leaves. */
     void leave(String memberId) {
@@ -254,7 +254,7 @@ final class ConsumerGroup {
         }
     }
 
-    /** The coordinator has started again, and gives everybody a new session. */
+    /** The coordinator has restarted, and gives every member a new session. */
     void restarted() {
         members.values().stream()
                 .filter(GroupMember::isSilent)
@@ -265,7 +265,7 @@ final class ConsumerGroup {
 
     // ---- offsets ----
 
-    /** What was committed and is not forgotten. */
+    /** The committed offsets that have not expired. */
     Map<TopicPartition, OffsetAndMetadata> offsets() {
         long oldest = cluster.time.millis() - cluster.offsetRetentionMillis();
         offsets.keySet().removeIf(partition -> commitMillis.get(partition) < oldest);
@@ -290,7 +290,7 @@ final class ConsumerGroup {
     }
 
     /**
-     * Somebody commits who is no member.
+     * A commit by a client that is not a member.
      *
      * @throws UnknownMemberIdException if there are members
      */
@@ -314,7 +314,7 @@ final class ConsumerGroup {
         cluster.time.changed();
     }
 
-    /** A topic is gone, and what was committed of it. */
+    /** Removes the offsets of a deleted topic. */
     void forget(String topic) {
         offsets.keySet().removeIf(partition -> partition.topic().equals(topic));
     }

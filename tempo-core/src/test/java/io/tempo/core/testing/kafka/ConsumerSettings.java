@@ -34,7 +34,7 @@ record ConsumerSettings(
     static final int NO_GENERATION = -1;
 
     /**
-     * Who a consumer is in its group.
+     * A consumer's identity in its group.
      *
      * @param memberId "" if it has not joined
      */

@@ -170,7 +170,7 @@ abstract class FaultContract extends KafkaContract {
 
     @Test
     void aPartitionWithoutALeaderKeepsNoOtherWaiting() throws Exception {
-        // Groups are kept where they were first.
+        // Groups stay with their first coordinator.
         isDone(admin.alterConsumerGroupOffsets("g", Map.of()).all());
         createWithoutLeader(topic, 1);
         writeBatches(T0, 1, 3);

@@ -35,7 +35,7 @@ final class FetchPositions {
     /** In the order in which they are read. */
     private final Map<TopicPartition, Position> positions = new LinkedHashMap<>();
 
-    /** Where a consumer is in a partition. */
+    /** A consumer's position in a partition. */
     private static final class Position {
         /** Of the next record; -1 if that is not known. */
         long offset = -1;
@@ -46,12 +46,12 @@ final class FetchPositions {
         /** The leader that knows this position. */
         int checkedBy = -1;
 
-        /** Where to go; null if nowhere. */
+        /** The pending offset reset; null if there is none. */
         String reset;
 
         boolean paused;
 
-        /** What was fetched and cannot be read; null if there is nothing. */
+        /** The unreadable batch that was fetched; null if there is none. */
         Unreadable kept;
     }
 
@@ -104,7 +104,7 @@ final class FetchPositions {
     }
 
     /**
-     * Goes to an end of partitions when it is asked for next.
+     * Resets partitions to their start or end at the next use.
      *
      * @param reset as the setting
      */
@@ -163,9 +163,9 @@ final class FetchPositions {
     // ---- reading ----
 
     /**
-     * The next records; none if there are none, or nobody answers.
+     * The next records; none if there are none, or the brokers are down.
      *
-     * @throws KafkaException if what comes next in a partition cannot be read
+     * @throws KafkaException if the next batch of a partition cannot be read
      */
     Map<TopicPartition, List<ConsumerRecord<byte[], byte[]>>> fetch() {
         positions.forEach(FetchPositions::failAtKept);
@@ -253,7 +253,7 @@ final class FetchPositions {
         return records;
     }
 
-    /** Whether the log still has what comes next, and what came before it. */
+    /** Whether the log still has the next record and the one before it. */
     private boolean isInLog(TopicPartition partition, Position position, PartitionLog log) {
         if (position.epoch.isPresent() && position.checkedBy != log.epoch()) {
             Optional<OffsetAndMetadata> end = log.endOfEpoch(position.epoch.get());

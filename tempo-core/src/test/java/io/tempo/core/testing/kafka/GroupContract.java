@@ -48,7 +48,7 @@ abstract class GroupContract extends KafkaContract {
     private static final Duration STEP = Duration.ofMillis(10);
     private static final int SHORT_SESSION = 1_000;
 
-    /** Where clients begin that log in. */
+    /** The bootstrap address for clients that authenticate. */
     abstract String saslAddress();
 
     /** Settings of {@link KafkaBroker#SASL_USER}. */
@@ -69,7 +69,7 @@ abstract class GroupContract extends KafkaContract {
                                         .replace("\"", "\\\"")));
     }
 
-    /** A consumer of the group that notes what it is told. */
+    /** A consumer of the group that records its rebalance callbacks. */
     private final class Member implements ConsumerRebalanceListener {
         private final Consumer<byte[], byte[]> consumer;
         private final List<String> told = new ArrayList<>();
@@ -176,7 +176,7 @@ abstract class GroupContract extends KafkaContract {
                 members);
     }
 
-    // ---- sharing out ----
+    // ---- assignment ----
 
     @Test
     void cooperativeMembersKeepWhatStaysTheirs() throws Exception {
@@ -250,7 +250,7 @@ abstract class GroupContract extends KafkaContract {
                 .hasCauseInstanceOf(IllegalArgumentException.class);
     }
 
-    // ---- coming back, and not ----
+    // ---- restarts and crashes ----
 
     @Test
     void aStaticMemberThatComesBackHasItsPartitionsAgain() throws Exception {
@@ -278,8 +278,8 @@ abstract class GroupContract extends KafkaContract {
     }
 
     /**
-     * The group is stable again with the crashed member's successor, and nobody looks whether all
-     * partitions have an owner until the next rebalance.
+     * The group is stable again with the crashed member's successor, and Kafka does not check
+     * whether all partitions have an owner until the next rebalance.
      */
     @Test
     void whatAStaticMemberGaveAwayBeforeItCrashedIsNobodysUntilARebalance() throws Exception {
@@ -320,7 +320,7 @@ abstract class GroupContract extends KafkaContract {
     @Test
     void whoLeavesWithoutAWordIsMissedWhenItsSessionEnds() throws Exception {
         create(2);
-        // Long enough for a busy machine to ask who is there before it ends.
+        // Long enough for a busy machine to list the members before it ends.
         Member silent = cooperative("session.timeout.ms", 6 * SHORT_SESSION);
         Member left = cooperative(instance("a"));
         Member other = cooperative();
@@ -346,7 +346,7 @@ abstract class GroupContract extends KafkaContract {
     @Test
     void whoDoesNotPollLosesItsPartitions() throws Exception {
         create(2);
-        // The client's goodbye may be lost, since nobody polls: then the session has to end.
+        // The client's leave request may be lost without a poll; then the session has to expire.
         Member idle =
                 cooperative(
                         "max.poll.interval.ms",

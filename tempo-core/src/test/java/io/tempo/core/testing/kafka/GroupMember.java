@@ -18,8 +18,8 @@ final class GroupMember {
     private int silences;
 
     /**
-     * @param former whose place it takes; null if there is none. Kafka keeps the client id of who
-     *     joined first by the name of an instance
+     * @param former the member that it replaces; null if there is none. Kafka keeps the client id
+     *     of the first member with this instance id
      */
     GroupMember(String id, ConsumerGroup.Join join, GroupMember former) {
         this.id = id;
@@ -77,7 +77,7 @@ final class GroupMember {
         waiting = false;
     }
 
-    /** No heartbeat comes any more; gives which silence this is. */
+    /** Stops the heartbeats; returns a number that identifies this silence. */
     int fallsSilent() {
         silent = true;
         return ++silences;

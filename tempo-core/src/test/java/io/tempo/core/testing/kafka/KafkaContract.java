@@ -92,7 +92,7 @@ abstract class KafkaContract {
         return settings;
     }
 
-    /** A consumer that begins nowhere by itself, and commits nothing. */
+    /** A consumer without an offset reset policy and without commits. */
     final Consumer<byte[], byte[]> consumer(Object... more) {
         Map<String, Object> settings =
                 settings(
@@ -175,14 +175,14 @@ abstract class KafkaContract {
         }
     }
 
-    /** A question to the admin client fails with this. */
+    /** Asserts that a request of the admin client fails with this exception. */
     static void assertFails(KafkaFuture<?> question, Class<? extends Exception> with) {
         assertThatThrownBy(question::get)
                 .isInstanceOf(ExecutionException.class)
                 .hasCauseInstanceOf(with);
     }
 
-    /** Whether a question to the admin client is answered, and not with a failure. */
+    /** Whether a request of the admin client succeeds. */
     static boolean isDone(KafkaFuture<?> question) {
         try {
             question.get();

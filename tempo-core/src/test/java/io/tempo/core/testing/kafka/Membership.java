@@ -93,9 +93,9 @@ final class Membership {
     // ---- joining ----
 
     /**
-     * Goes on as far as it can now.
+     * Advances as far as possible without waiting.
      *
-     * @return what to do next without the lock, before this is called again; null if there is
+     * @return the callback to run without the lock, before this is called again; null if there is
      *     nothing
      * @throws FencedInstanceIdException if another has joined by the name of this instance
      */
@@ -142,7 +142,7 @@ final class Membership {
         }
     }
 
-    /** Its partitions are others' by now. */
+    /** Its partitions belong to other members by now. */
     private void reset(String newMemberId) {
         memberId = newMemberId;
         generation = ConsumerSettings.NO_GENERATION;
@@ -181,7 +181,7 @@ final class Membership {
                 subscriptions);
     }
 
-    /** Gives away what does not stay. */
+    /** Revokes the partitions that it does not keep. */
     private void prepare() {
         Set<TopicPartition> owned = cluster.time.locked(positions::assigned);
         if (generation < 0) {
@@ -228,7 +228,7 @@ final class Membership {
         throwIf(failure == null ? second : failure);
     }
 
-    /** Calls the listener; gives what it throws. */
+    /** Calls the listener; returns the exception that it throws. */
     private static RuntimeException call(Runnable callback) {
         try {
             callback.run();
@@ -247,9 +247,9 @@ final class Membership {
         }
     }
 
-    // ---- being there ----
+    // ---- membership ----
 
-    /** The group shares out its partitions anew, with the next polls. */
+    /** Forces a rebalance at the next polls. */
     void enforceRebalance() {
         rejoin = true;
     }
@@ -260,7 +260,7 @@ final class Membership {
         polledMillis = cluster.time.millis();
     }
 
-    /** Who does not poll for too long is no member any more. */
+    /** A consumer that does not poll for too long leaves the group. */
     private void watchPolls() {
         int of = generation;
         long left = polledMillis + settings.maxPollMillis() - cluster.time.millis();
@@ -308,7 +308,7 @@ final class Membership {
         }
     }
 
-    // ---- going ----
+    // ---- leaving ----
 
     /** Tells the listener that all partitions go. */
     void giveUpAll() {
@@ -328,7 +328,7 @@ final class Membership {
     }
 
     /**
-     * Is a member no more.
+     * Leaves the group.
      *
      * @param atOnce whether the group is told; otherwise it waits until the session has ended
      */

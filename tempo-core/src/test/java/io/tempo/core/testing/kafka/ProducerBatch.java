@@ -13,7 +13,7 @@ import java.util.List;
 /** Records of a producer that go to a partition together. */
 final class ProducerBatch {
 
-    /** What a batch has beside its records, and a record beside its key and value, at most. */
+    /** The largest overhead of a batch, and of a record beside its key and value. */
     private static final int BATCH_OVERHEAD = 61;
 
     private static final int RECORD_OVERHEAD = 21;
@@ -27,7 +27,7 @@ final class ProducerBatch {
         this.partition = partition;
     }
 
-    /** What a record takes, with a batch for it alone. */
+    /** The size of a record in a batch of its own. */
     static int bytes(ProducerRecord<byte[], byte[]> record) {
         int bytes = BATCH_OVERHEAD + RECORD_OVERHEAD;
         bytes += Math.max(0, RecordBatch.size(record.key()));
@@ -66,7 +66,7 @@ final class ProducerBatch {
         bytes += recordBytes - BATCH_OVERHEAD;
     }
 
-    /** What it takes on the way; only an estimate if that is far below a limit. */
+    /** The size on the wire; only an estimate if that is far below a limit. */
     int compressedBytes(String compression, int limit) {
         if (bytes <= limit / 2) {
             return bytes;
@@ -79,7 +79,7 @@ final class ProducerBatch {
                 .sizeInBytes();
     }
 
-    /** Tells all who wait; the failure is null if there is none. */
+    /** Completes all acknowledgements; the failure is null on success. */
     void answer(Long firstOffset, RuntimeException failure) {
         for (int i = 0; i < entries.size(); i++) {
             if (failure == null) {

@@ -83,7 +83,7 @@ class SimulatedAdmin implements SimulatedClient {
         cluster.time.locked(questions::end);
     }
 
-    /** Asks one question for each of some things. */
+    /** Makes one request for each item. */
     final <K, V> Map<K, KafkaFuture<V>> each(
             Collection<K> keys, AbstractOptions<?> options, Function<K, V> question) {
         Map<K, KafkaFuture<V>> answers = new HashMap<>();

@@ -9,6 +9,6 @@ interface SimulatedClient {
     /** Whether this is its {@code client.id}, or its {@code group.instance.id}. */
     boolean isCalled(String name);
 
-    /** Its process has ended without a word; called with the lock held. */
+    /** Its process was killed; called with the lock held. */
     void kill();
 }

@@ -48,7 +48,7 @@ final class SimulatedConsumer implements SimulatedClient {
     private final ConsumerSettings settings;
     private final FetchPositions positions;
 
-    /** What brokers have said of topics. */
+    /** The cached topic metadata. */
     private final Map<String, List<PartitionInfo>> known = new HashMap<>();
 
     private final Queue<Runnable> commitCallbacks = new ArrayDeque<>();
@@ -230,7 +230,7 @@ final class SimulatedConsumer implements SimulatedClient {
         return new ConsumerRecords<>(poll.records, next);
     }
 
-    /** Waits for records, and for what the listener is to be told, which is without the lock. */
+    /** Waits for records, or for a listener callback, which runs without the lock. */
     private final class Poll {
         private Map<TopicPartition, List<ConsumerRecord<byte[], byte[]>>> records = Map.of();
         private Runnable callback;
@@ -381,7 +381,7 @@ final class SimulatedConsumer implements SimulatedClient {
                 : time.locked(membership::metadata);
     }
 
-    // ---- questions ----
+    // ---- lookups ----
 
     public List<PartitionInfo> partitionsFor(String topic) {
         return partitionsFor(topic, answerTime());
@@ -444,7 +444,7 @@ final class SimulatedConsumer implements SimulatedClient {
                 });
     }
 
-    // ---- the end ----
+    // ---- closing ----
 
     public void close() {
         close(CloseOptions.groupMembershipOperation(CloseOptions.GroupMembershipOperation.DEFAULT));

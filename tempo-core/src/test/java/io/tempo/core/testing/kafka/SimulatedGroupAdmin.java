@@ -50,7 +50,7 @@ final class SimulatedGroupAdmin extends SimulatedAdmin {
 
     private static final Pattern USER = Pattern.compile("username=\"([^\"]*)\"");
 
-    /** Null if nobody has logged in. */
+    /** Null for an anonymous client. */
     private final String user;
 
     SimulatedGroupAdmin(Cluster cluster, Map<String, Object> settings) {
@@ -198,7 +198,7 @@ final class SimulatedGroupAdmin extends SimulatedAdmin {
         }
     }
 
-    // ---- who may do what ----
+    // ---- permissions ----
 
     public CreateAclsResult createAcls(Collection<AclBinding> acls, CreateAclsOptions options) {
         Map<AclBinding, KafkaFuture<Void>> answers =

@@ -34,11 +34,11 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
     /** Runs before each call of a client, in the same thread. */
     public interface BeforeCall {
         /**
-         * May use other clients, or throw what the call is to throw; an {@link Error} gets through
-         * where Kafka's client, or who calls it, handles exceptions.
+         * May use other clients, or throw an exception in place of the call; an {@link Error}
+         * passes through the exception handlers of the client and its caller.
          *
          * @param client the {@code client.id}; "" if it has none
-         * @param method what is called: {@code poll}
+         * @param method the called method: {@code poll}
          */
         void run(String client, String method);
     }
@@ -48,15 +48,12 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
         this.cluster = new Cluster(time);
     }
 
-    /** For threads, which wait for each other. Time goes on by itself. */
+    /** For several threads, which wait for each other. Time passes in real time. */
     public static SimulatedKafka threaded() {
         return new SimulatedKafka(new ThreadedTimeline());
     }
 
-    /**
-     * For one thread, which never waits: time jumps instead. What happens follows from the calls
-     * alone.
-     */
+    /** For one thread, which never blocks: time jumps instead, so a run is deterministic. */
     public static SimulatedKafka stepped(Instant start) {
         return new SimulatedKafka(new SteppedTimeline(start));
     }
@@ -126,7 +123,7 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
         return now.withZone(ZoneOffset.UTC);
     }
 
-    /** Time goes on: sessions end, who waits has waited longer. */
+    /** Advances the time: sessions expire, and waits time out. */
     public void advance(Duration by) {
         time.advance(by);
     }
@@ -147,14 +144,14 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
     }
 
     /**
-     * Where clients begin that log in: those who do are who they say, and may do what is not denied
-     * to them.
+     * The bootstrap address for clients that authenticate. Any credentials are accepted, and
+     * everything that is not denied is allowed.
      */
     public String saslAddress() {
         return ADDRESS;
     }
 
-    /** The brokers are away, or hang. */
+    /** The brokers are down, or hang. */
     @Override
     public void kill() {
         time.locked(cluster::stop);
@@ -225,7 +222,7 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
         time.locked(() -> cluster.topic(topic).maxMessageBytes(most));
     }
 
-    /** Partitions have no leader any more: nobody answers for them. */
+    /** Removes the leaders of partitions, so that requests for them get no answer. */
     public void loseLeaders(String topic, int... partitions) {
         time.locked(
                 () -> {

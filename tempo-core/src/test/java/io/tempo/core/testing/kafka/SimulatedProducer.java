@@ -30,7 +30,7 @@ final class SimulatedProducer implements SimulatedClient {
 
     private static final long LEAST_LINGER_MILLIS = 100;
 
-    /** What a topic's {@code message.timestamp.after.max.ms} is by default. */
+    /** The default of a topic's {@code message.timestamp.after.max.ms}. */
     private static final long MOST_AHEAD_MILLIS = Duration.ofHours(1).toMillis();
 
     private final Cluster cluster;
@@ -44,7 +44,7 @@ final class SimulatedProducer implements SimulatedClient {
     private final String compression;
     private final Map<TopicPartition, ProducerBatch> lingering = new HashMap<>();
 
-    /** What brokers have said of topics. */
+    /** The cached topic metadata. */
     private final Map<String, List<PartitionInfo>> known = new HashMap<>();
 
     private int unanswered;
@@ -230,7 +230,7 @@ final class SimulatedProducer implements SimulatedClient {
         return first;
     }
 
-    /** Sends what waits for more. */
+    /** Sends the lingering batches. */
     void sendLingering() {
         time.locked(() -> List.copyOf(lingering.values()).forEach(this::send));
         time.settle();
@@ -249,7 +249,7 @@ final class SimulatedProducer implements SimulatedClient {
         close(Duration.ofMillis(Long.MAX_VALUE));
     }
 
-    /** What is not acknowledged by then has failed. */
+    /** Records that are not acknowledged by then fail. */
     public void close(Duration most) {
         awaitAnswers(most.toMillis());
         time.locked(

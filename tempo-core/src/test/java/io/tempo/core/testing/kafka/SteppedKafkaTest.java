@@ -111,7 +111,7 @@ class SteppedKafkaTest {
         }
     }
 
-    /** Gives all that happened. */
+    /** Returns the log of all events. */
     private static List<String> run(int seed) throws Exception {
         Random random = new Random(seed);
         SimulatedKafka kafka = SimulatedKafka.stepped(START);

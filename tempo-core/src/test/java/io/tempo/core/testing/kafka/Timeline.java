@@ -42,7 +42,7 @@ abstract class Timeline implements AutoCloseable {
 
     private record Event(long atMillis, long number, Runnable action) {}
 
-    /** Something that is asked again until there is an answer. */
+    /** A request that is retried until it is answered. */
     private static final class Question<T> {
         private final Supplier<T> question;
         private BiConsumer<T, RuntimeException> callback;
@@ -81,10 +81,10 @@ abstract class Timeline implements AutoCloseable {
      */
     abstract boolean await(BooleanSupplier condition, long mostMillis);
 
-    /** Something is another way now, with the lock held: who waits looks again. */
+    /** Wakes up waiting clients after a change; called with the lock held. */
     abstract void changed();
 
-    /** Goes on. */
+    /** Advances the time. */
     abstract void advance(Duration by);
 
     /** Waits for open questions where no other thread could bring their answers. */
@@ -93,7 +93,7 @@ abstract class Timeline implements AutoCloseable {
     @Override
     public abstract void close();
 
-    /** Does something that concerns what is simulated; callbacks run after it. */
+    /** Runs an action on the simulated state; callbacks run after it. */
     <T> T locked(Supplier<T> action) {
         lock.lock();
         try {
@@ -136,7 +136,7 @@ abstract class Timeline implements AutoCloseable {
         return events.isEmpty() ? Long.MAX_VALUE : events.peek().atMillis();
     }
 
-    /** Does what is due, and answers what can be answered. */
+    /** Runs the due events, and answers the pending requests that can be answered. */
     void process() {
         while (nextMillis() <= millis()) {
             events.remove().action().run();
@@ -175,7 +175,7 @@ abstract class Timeline implements AutoCloseable {
     /**
      * The same without waiting.
      *
-     * @param callback is given the answer, or what it failed with
+     * @param callback receives the answer or the failure
      */
     <T> void askLater(
             Supplier<T> question, long mostMillis, BiConsumer<T, RuntimeException> callback) {

@@ -52,7 +52,7 @@ final class Topic {
         return timestampType;
     }
 
-    /** What a batch may have, compressed. */
+    /** The size limit of a compressed batch. */
     int maxMessageBytes() {
         return maxMessageBytes;
     }
