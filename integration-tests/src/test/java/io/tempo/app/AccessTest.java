@@ -69,6 +69,9 @@ final class AccessTest {
                     Map.entry("\\w+ /(ui|ui/|ui/x|)|DELETE /ui/session", Access.OPEN),
                     Map.entry("GET /metrics", Access.METRICS),
                     Map.entry("\\w+ /(api/redactions.*|.*/SubmitRedaction)", Access.ADMIN),
+                    Map.entry("(POST|PATCH|DELETE) /api/overrides", Access.ADMIN),
+                    Map.entry("GET /usage_metrics", Access.READ),
+                    Map.entry("\\w+ /live-store/prepare-.*", Access.OPERATOR),
                     Map.entry("\\w+ /api/mcp", Access.MCP),
                     Map.entry(
                             "\\w+ /(api/|ui/|tempopb.StreamingQuerier/|generator/metrics).*",
@@ -158,7 +161,9 @@ final class AccessTest {
                 """
                 server: {http_listen_address: localhost, http_listen_port: 0,
                   grpc_listen_address: localhost, grpc_listen_port: 0}
+                overrides: {user_configurable_overrides: {enabled: true}}
                 distributor:
+                  usage: {cost_attribution: {enabled: true}}
                   receivers:
                     otlp: {protocols: {http: {endpoint: "localhost:0"}, grpc: {endpoint: "localhost:0"}}}
                     zipkin: {endpoint: "localhost:0"}

@@ -45,6 +45,7 @@ class ApiDocumentationTest {
                 written =
                         path.replace(":traceID", "{id}")
                                 .replace(":id", "{id}")
+                                .replace(":tenant", "{tenant}")
                                 .replace(":endpoint", "")
                                 .replace(":file", "");
             }

@@ -62,6 +62,7 @@ final class AllInOne implements Composition {
                         "backend-worker",
                         BlockCare.worker(shell, store, scheduler, Duration.ZERO))
                 .start();
+        DownscaleHooks.add(shell);
         intake = new Intake(shell);
         shell.listen();
         intake.start(recent.start(), recent::distributors);

@@ -57,6 +57,7 @@ final class ConfigurationCheck {
     static List<ConfigProblem> run(LoadedConfig loaded) {
         ConfigurationCheck check = new ConfigurationCheck(loaded);
         check.limitsOfTenants();
+        check.attempt(() -> OverridesPart.check(check.config));
         check.listeners();
         check.target();
         if (!check.problems.isEmpty()) {

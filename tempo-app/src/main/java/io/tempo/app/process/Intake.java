@@ -2,16 +2,26 @@ package io.tempo.app.process;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.tempo.core.auth.Identity;
 import io.tempo.core.config.DistributorConfig;
 import io.tempo.core.ingest.SpanSink;
+import io.tempo.core.server.Access;
+import io.tempo.core.server.AdminRoutes;
+import io.tempo.core.server.Admission;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.StatusPage;
 import io.tempo.distributor.Distributor;
 import io.tempo.distributor.Receivers;
 import io.tempo.distributor.forward.Forwarders;
+import io.tempo.distributor.usage.UsageTracker;
 
 import java.io.IOException;
+import java.util.Optional;
 import java.util.function.IntSupplier;
 
 /** The distributor of a process: receivers, limits and forwarders in front of a sink. */
@@ -20,16 +30,38 @@ final class Intake {
     /** The queues of forwarders get this share of the memory for requests, if there are any. */
     private static final int FORWARDED_ONE_IN = 4;
 
+    /** The series of cost attribution get this share of it. */
+    private static final int USAGE_ONE_IN = 8;
+
     private final Shell shell;
     private Receivers receivers;
 
     /** Null until {@link #start}. */
     private volatile Distributor distributor;
 
+    /** Null until {@link #start}, and without cost attribution. */
+    private volatile UsageTracker usage;
+
     /** Adds the status page; call before {@link Shell#listen}. */
     Intake(Shell shell) {
         this.shell = shell;
         shell.page(new StatusPage("/status/ingest", "Spans received", this::status));
+        if (shell.config().distributor().usage().costAttribution().enabled()) {
+            HttpService page =
+                    (ctx, _) -> HttpResponse.of(() -> usage(ctx), ctx.blockingTaskExecutor());
+            shell.http().route().get("/usage_metrics").build(Access.READ.apply(page));
+        }
+    }
+
+    /** Labels are values of attributes, so a token sees only those of its own tenants. */
+    private HttpResponse usage(ServiceRequestContext ctx) {
+        Optional<Identity> caller = Admission.of(ctx).identity();
+        return HttpResponse.of(
+                HttpStatus.OK,
+                AdminRoutes.PROMETHEUS_TEXT,
+                usage == null
+                        ? ""
+                        : usage.page(tenant -> caller.isEmpty() || caller.get().has(tenant)));
     }
 
     private JsonNode status() {
@@ -56,9 +88,22 @@ final class Intake {
         if (!config.forwarders().isEmpty()) {
             shell.intake("forwarders", forwarders);
         }
+        DistributorConfig.CostAttribution costs = config.usage().costAttribution();
+        if (costs.enabled()) {
+            MemoryBudget series = new MemoryBudget(memory / USAGE_ONE_IN);
+            memory -= series.limit();
+            usage =
+                    new UsageTracker(
+                            forwarders,
+                            costs,
+                            t -> shell.tenants().overrides().forTenant(t).costAttribution(),
+                            series,
+                            shell.clock(),
+                            shell.metrics());
+        }
         distributor =
                 new Distributor(
-                        forwarders,
+                        costs.enabled() ? usage : forwarders,
                         tenant -> shell.tenants().ingestionLimits(tenant, distributors),
                         config,
                         shell.metrics());

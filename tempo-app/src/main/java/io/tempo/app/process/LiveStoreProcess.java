@@ -56,6 +56,7 @@ final class LiveStoreProcess implements Composition {
         PartitionPages pages = new PartitionPages(shell);
         shell.page(pages.liveStore(store));
         shell.page(pages.liveStores());
+        store.leaveGroupIf(DownscaleHooks.add(shell)::isPrepared);
         shell.listen();
         shell.intake("live-store", store, store::unreadyReason);
         store.start();

@@ -1,7 +1,7 @@
 package io.tempo.app.process;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tempo.core.config.StorageConfig;
+import io.tempo.core.config.StoreConfig;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.ObjectStore;
@@ -15,7 +15,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
 
-/** Opens the object store that {@code storage.trace} names. */
+/** Opens the object store that a configuration names. */
 public final class ObjectStores {
 
     /**
@@ -44,19 +44,19 @@ public final class ObjectStores {
      *
      * @throws IOException naming the key that is wrong, or the store and its response
      */
-    public static ObjectStore open(StorageConfig.Trace trace, MeterRegistry metrics)
+    public static ObjectStore open(StoreConfig config, MeterRegistry metrics)
             throws IOException {
-        return switch (trace.backend()) {
+        return switch (config.kind()) {
             case LOCAL -> {
                 try {
-                    yield new LocalObjectStore(trace.local().path());
+                    yield new LocalObjectStore(config.local().path());
                 } catch (IOException e) {
                     throw FileFailure.of("storage.trace.local.path", e);
                 }
             }
-            case S3 -> S3ObjectStore.open(trace.s3(), metrics);
-            case GCS -> GcsObjectStore.open(trace.gcs(), metrics);
-            case AZURE -> AzureObjectStore.open(trace.azure(), metrics);
+            case S3 -> S3ObjectStore.open(config.s3(), metrics);
+            case GCS -> GcsObjectStore.open(config.gcs(), metrics);
+            case AZURE -> AzureObjectStore.open(config.azure(), metrics);
         };
     }
 
@@ -65,11 +65,11 @@ public final class ObjectStores {
      *
      * @throws IOException naming the key that is wrong
      */
-    static void check(StorageConfig.Trace trace) throws IOException {
-        switch (trace.backend()) {
-            case S3 -> S3ObjectStore.check(trace.s3());
-            case GCS -> GcsObjectStore.check(trace.gcs());
-            case AZURE -> AzureObjectStore.check(trace.azure());
+    static void check(StoreConfig config) throws IOException {
+        switch (config.kind()) {
+            case S3 -> S3ObjectStore.check(config.s3());
+            case GCS -> GcsObjectStore.check(config.gcs());
+            case AZURE -> AzureObjectStore.check(config.azure());
             case LOCAL -> {}
         }
     }

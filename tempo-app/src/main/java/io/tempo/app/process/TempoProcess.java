@@ -67,6 +67,7 @@ public final class TempoProcess implements AutoCloseable {
         Shell shell = null;
         try {
             shell = new Shell(loaded);
+            OverridesPart.add(shell, loaded.effective().defaultLimits());
             composition.start(shell);
             return new TempoProcess(shell, composition, began);
         } catch (IOException | RuntimeException e) {

@@ -17,6 +17,7 @@ public record DistributorConfig(
         LogSpans logReceivedSpans,
         LogSpans logDiscardedSpans,
         MetricReceivedSpans metricReceivedSpans,
+        Usage usage,
         Duration retryAfterOnResourceExhausted,
         int maxAttributeBytes) {
 
@@ -27,8 +28,26 @@ public record DistributorConfig(
                 LogSpans.of(s.section("log_received_spans")),
                 LogSpans.of(s.section("log_discarded_spans")),
                 MetricReceivedSpans.of(s.section("metric_received_spans")),
+                new Usage(CostAttribution.of(s.section("usage").section("cost_attribution"))),
                 s.duration("retry_after_on_resource_exhausted"),
                 s.integer("max_attribute_bytes"));
+    }
+
+    /** Block {@code usage}. */
+    public record Usage(CostAttribution costAttribution) {}
+
+    /**
+     * Counts received bytes by attributes, for {@code /usage_metrics}.
+     *
+     * @param maxCardinality series of a tenant, unless its limits name a number
+     * @param staleDuration after which an unused series is removed
+     */
+    public record CostAttribution(boolean enabled, int maxCardinality, Duration staleDuration) {
+
+        static CostAttribution of(Section s) {
+            return new CostAttribution(
+                    s.bool("enabled"), s.integer("max_cardinality"), s.duration("stale_duration"));
+        }
     }
 
     /** Which spans are logged one by one. */

@@ -15,6 +15,7 @@ import java.util.List;
  * @param completeBlockTimeout how long a finished block is kept here
  * @param completeBlockConcurrency blocks being finished at a time
  * @param blockReclaimGrace between hiding a block and deleting its files
+ * @param shutdownMarkerDir records that a downscale is prepared
  * @param flushCheckPeriod between sweeps for traces and blocks to cut
  * @param flushOpTimeout between clean-ups, and how long a stop waits for flushes
  * @param maxTraceLive after which a trace is cut though spans still arrive
@@ -36,6 +37,7 @@ public record LiveStoreConfig(
         Duration completeBlockTimeout,
         int completeBlockConcurrency,
         Duration blockReclaimGrace,
+        Path shutdownMarkerDir,
         Duration flushCheckPeriod,
         Duration flushOpTimeout,
         Duration maxTraceLive,
@@ -58,6 +60,7 @@ public record LiveStoreConfig(
                 s.duration("complete_block_timeout"),
                 s.integer("complete_block_concurrency"),
                 s.duration("block_reclaim_grace"),
+                s.path("shutdown_marker_dir"),
                 s.duration("flush_check_period"),
                 s.duration("flush_op_timeout"),
                 s.duration("max_trace_live"),

@@ -15,6 +15,7 @@ public record OverridesConfig(
         Limits defaults,
         String perTenantOverrideConfig,
         Duration perTenantOverridePeriod,
+        UserOverridesConfig userConfigurableOverrides,
         boolean enableLegacyOverrides) {
 
     static OverridesConfig of(Section s) {
@@ -22,6 +23,7 @@ public record OverridesConfig(
                 Limits.of(s.section("defaults")),
                 s.text("per_tenant_override_config"),
                 s.duration("per_tenant_override_period"),
+                UserOverridesConfig.of(s.section("user_configurable_overrides")),
                 s.bool("enable_legacy_overrides"));
     }
 }

@@ -39,7 +39,13 @@ public record StorageConfig(Trace trace) {
             Local local,
             S3Config s3,
             GcsConfig gcs,
-            AzureConfig azure) {
+            AzureConfig azure)
+            implements StoreConfig {
+
+        @Override
+        public StorageBackend kind() {
+            return backend();
+        }
 
         static Trace of(Section s) {
             return new Trace(

@@ -2,21 +2,29 @@ package io.tempo.core.overrides;
 
 import io.tempo.core.config.Limits;
 import io.tempo.core.config.OverridesConfig;
+import io.tempo.core.config.UserOverridesConfig;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.TenantLimits;
+import io.tempo.core.config.loader.UserLimits;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.config.schema.ConfigProblem;
+import io.tempo.core.config.schema.Section;
 import io.tempo.core.model.TenantId;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
 /**
  * The limits of each tenant: what the runtime file says about it, else what the file says about
- * {@code *}, else the defaults.
+ * {@code *}, else the defaults. The keys that a tenant has set through the API {@linkplain #overlay
+ * replace} these.
  *
  * <p>The file is looked at every {@code overrides.per_tenant_override_period}. A file that is wrong
  * or gone changes nothing: the limits stay as they were, and the reason is logged once.
@@ -42,6 +50,12 @@ public final class Overrides implements AutoCloseable {
     private volatile TenantLimits tenants = TenantLimits.NONE;
     private volatile boolean lastReloadSuccessful = true;
     private volatile boolean closed;
+
+    /** Guarded by this. */
+    private Map<TenantId, UserLimits> userLimits = Map.of();
+
+    private Section defaultSection;
+    private volatile Map<TenantId, Limits> overlaid = Map.of();
 
     private Overrides(OverridesConfig config, boolean expandEnvironment) {
         this.config = config;
@@ -74,11 +88,16 @@ public final class Overrides implements AutoCloseable {
 
     /** The same limits for every tenant, for ever. */
     public static Overrides of(Limits defaults) {
-        return new Overrides(new OverridesConfig(defaults, "", Duration.ZERO, false), false);
+        UserOverridesConfig none = ConfigLoader.defaults().overrides().userConfigurableOverrides();
+        return new Overrides(new OverridesConfig(defaults, "", Duration.ZERO, none, false), false);
     }
 
     /** What the tenant may do now. */
     public Limits forTenant(TenantId tenant) {
+        Limits merged = overlaid.get(tenant);
+        if (merged != null) {
+            return merged;
+        }
         TenantLimits current = tenants;
         Limits own = current.byTenant().get(tenant.value());
         if (own != null) {
@@ -86,6 +105,33 @@ public final class Overrides implements AutoCloseable {
         }
         Limits others = current.byTenant().get(EVERY_OTHER);
         return others != null ? others : config.defaults();
+    }
+
+    /**
+     * Replaces all limits that were set through the API.
+     *
+     * @param defaults {@code overrides.defaults} by key
+     */
+    public synchronized void overlay(Map<TenantId, UserLimits> limits, Section defaults) {
+        userLimits = Map.copyOf(limits);
+        defaultSection = defaults;
+        merge();
+    }
+
+    private void merge() {
+        Map<TenantId, Limits> merged = new HashMap<>();
+        userLimits.forEach(
+                (tenant, own) ->
+                        merged.put(
+                                tenant,
+                                Limits.of(own.over(runtimeEntry(tenant).orElse(defaultSection)))));
+        overlaid = merged;
+    }
+
+    /** The entry of the runtime file that applies: the tenant's, or else {@code *}. Read-only. */
+    public Optional<Section> runtimeEntry(TenantId tenant) {
+        Map<String, Section> entries = tenants.sections();
+        return Optional.ofNullable(entries.getOrDefault(tenant.value(), entries.get(EVERY_OTHER)));
     }
 
     /** The limits of tenants that nothing is said about. */
@@ -153,6 +199,7 @@ public final class Overrides implements AutoCloseable {
         String text = TenantLimits.read(file);
         if (!text.equals(lastText)) {
             tenants = TenantLimits.parse(file, text, config, expandEnvironment);
+            merge();
             boolean first = lastText == null;
             lastText = text;
             tenants.warnings().forEach(warning -> log.warn("{}", warning));

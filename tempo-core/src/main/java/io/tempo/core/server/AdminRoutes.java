@@ -23,6 +23,10 @@ import java.util.TreeSet;
  */
 public final class AdminRoutes {
 
+    /** The text format of Prometheus. */
+    public static final MediaType PROMETHEUS_TEXT =
+            MediaType.parse("text/plain; version=0.0.4; charset=utf-8");
+
     private static final List<String> PARTS =
             List.of("version", "services", "endpoints", "runtime_config", "config");
 
@@ -86,7 +90,11 @@ public final class AdminRoutes {
     }
 
     private static HttpResponse serve(StatusPage page, ServiceRequestContext ctx) {
-        JsonNode content = page.content().get();
+        return render(ctx, page.title(), page.content().get());
+    }
+
+    /** The content of a status page: as JSON if the request accepts that, otherwise as HTML. */
+    public static HttpResponse render(ServiceRequestContext ctx, String title, JsonNode content) {
         boolean json =
                 ctx.request().headers().accept().stream()
                         .anyMatch(type -> type.belongsTo(MediaType.parse("application/json")));
@@ -95,7 +103,7 @@ public final class AdminRoutes {
                 : HttpResponse.of(
                         HttpStatus.OK,
                         MediaType.HTML_UTF_8,
-                        StatusPageHtml.of(page.title(), content));
+                        StatusPageHtml.of(title, content));
     }
 
     private interface Page {
@@ -121,7 +129,7 @@ public final class AdminRoutes {
     private synchronized HttpResponse metrics() {
         return HttpResponse.of(
                 HttpStatus.OK,
-                MediaType.parse("text/plain; version=0.0.4; charset=utf-8"),
+                PROMETHEUS_TEXT,
                 metrics.scrape());
     }
 

@@ -12,7 +12,7 @@ final class StatusPageHtml {
             "body{font:14px/1.5 system-ui,sans-serif;margin:2rem;color:#222}"
                     + "table{border-collapse:collapse;margin:.5rem 0 1rem}"
                     + "td,th{border:1px solid #ccc;padding:.2rem .6rem;text-align:left;"
-                    + "vertical-align:top}th{background:#f3f3f3}";
+                    + "vertical-align:top;white-space:pre-wrap}th{background:#f3f3f3}";
 
     private StatusPageHtml() {}
 

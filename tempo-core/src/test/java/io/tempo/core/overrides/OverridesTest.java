@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tempo.core.config.Limits;
 import io.tempo.core.config.OverridesConfig;
 import io.tempo.core.config.RateStrategy;
+import io.tempo.core.config.UserOverridesConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.TenantLimits;
 import io.tempo.core.config.schema.ConfigException;
@@ -23,6 +24,9 @@ import java.time.Duration;
 import java.util.List;
 
 class OverridesTest {
+
+    private static final UserOverridesConfig NO_API =
+            ConfigLoader.defaults().overrides().userConfigurableOverrides();
 
     private static final TenantId A = new TenantId("a");
     private static final TenantId B = new TenantId("b");
@@ -173,6 +177,7 @@ class OverridesTest {
                                                 ConfigLoader.defaults().overrides().defaults(),
                                                 "/no/such",
                                                 Duration.ZERO,
+                                                NO_API,
                                                 false),
                                         false))
                 .hasMessage("/no/such: there is no such file");
@@ -275,6 +280,7 @@ class OverridesTest {
                         ConfigLoader.defaults().overrides().defaults(),
                         file.toString(),
                         Duration.ofMillis(1),
+                        NO_API,
                         false);
         try (Overrides overrides = Overrides.start(config, false)) {
             Files.writeString(file, "overrides: {a: {ingestion: {rate_limit_bytes: 2}}}");

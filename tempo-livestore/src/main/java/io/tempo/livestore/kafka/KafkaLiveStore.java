@@ -18,6 +18,8 @@ import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.recent.RecentPartitions;
+import io.tempo.core.recent.RecentPartitions.NotOwnedException;
+import io.tempo.core.recent.RecentPartitions.Opened;
 import io.tempo.core.recent.RecentView;
 import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.livestore.SectionStores;
@@ -45,6 +47,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -89,6 +92,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     private final SpanLogThread thread;
     private volatile SpanLogReader reader;
     private volatile boolean crash;
+    private volatile BooleanSupplier leaves = () -> false;
     private int asked;
     private Instant lagToldAt = Instant.MIN;
 
@@ -150,6 +154,14 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         thread.start();
         long period = settings.askInterval().toMillis();
         upkeep.scheduleWithFixedDelay(this::tryUpkeep, period, period, TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Makes an orderly stop leave the group at once whenever {@code condition} holds then, even
+     * without {@code live_store.remove_owner_on_shutdown}.
+     */
+    public void leaveGroupIf(BooleanSupplier condition) {
+        leaves = condition;
     }
 
     // ---- queries ----
@@ -258,7 +270,8 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
 
         private void end(SpanLogReader mine, boolean orderly) {
             if (orderly && !crash) {
-                mine.close(settings.leaveOnClose() ? Leave.AT_ONCE : Leave.IF_NOT_BACK);
+                boolean forGood = settings.leaveOnClose() || leaves.getAsBoolean();
+                mine.close(forGood ? Leave.AT_ONCE : Leave.IF_NOT_BACK);
             } else {
                 mine.abandon(Leave.IF_NOT_BACK);
             }

@@ -181,9 +181,18 @@ public record ProcessorSettings(
         MetricsGeneratorConfig.Processor all = config.metricsGenerator().processor();
         check("", SPANS, all.spanMetrics().filterPolicies());
         check("", GRAPHS, all.serviceGraphs().filterPolicies());
-        Limits.Processor limits = config.overrides().defaults().metricsGenerator().processor();
-        check("overrides.defaults.", SPANS, limits.spanMetrics().filterPolicies());
-        check("overrides.defaults.", GRAPHS, limits.serviceGraphs().filterPolicies());
+        check("overrides.defaults.", config.overrides().defaults().metricsGenerator().processor());
+    }
+
+    /**
+     * Checks the filter policies of a tenant's limits, also of processors that are off.
+     *
+     * @param block precedes the key in the message
+     * @throws IllegalArgumentException naming the key, and what is wrong with it
+     */
+    public static void check(String block, Limits.Processor limits) {
+        check(block, SPANS, limits.spanMetrics().filterPolicies());
+        check(block, GRAPHS, limits.serviceGraphs().filterPolicies());
     }
 
     /**

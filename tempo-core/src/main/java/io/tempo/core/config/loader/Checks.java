@@ -29,6 +29,8 @@ final class Checks {
                     "storage.trace.local.path",
                     "storage.trace.wal.path",
                     "live_store.wal.path",
+                    "live_store.shutdown_marker_dir",
+                    "overrides.user_configurable_overrides.client.local.path",
                     "block_builder.wal.path",
                     "backend_scheduler.local_work_path");
 
@@ -74,6 +76,7 @@ final class Checks {
         String columns = "storage.trace.block.parquet_dedicated_columns";
         limits.dedicatedColumns(sections(columns), columns);
         remoteWrite();
+        overridesStore();
         target();
         logging();
     }
@@ -82,9 +85,26 @@ final class Checks {
         String key = "metrics_generator.storage.remote_write";
         if (!sections(key).isEmpty()
                 && ((List<?>) values.at("overrides.defaults.metrics_generator.processors")).isEmpty()
-                && text("overrides.per_tenant_override_config").isEmpty()) {
+                && text("overrides.per_tenant_override_config").isEmpty()
+                && !flag("overrides.user_configurable_overrides.enabled")) {
             warn(key, "gets no series: overrides.defaults.metrics_generator.processors is empty");
         }
+    }
+
+    private void overridesStore() {
+        String client = "overrides.user_configurable_overrides.client.";
+        String backend = text(client + "backend");
+        if (backend.isEmpty() || !flag("overrides.user_configurable_overrides.enabled")) {
+            return;
+        }
+        String key =
+                switch (backend) {
+                    case "s3" -> "bucket";
+                    case "gcs" -> "bucket_name";
+                    case "azure" -> "container_name";
+                    default -> "path";
+                };
+        required(client + backend + "." + key, client + "backend is " + backend);
     }
 
     private void paths() {

@@ -47,6 +47,11 @@ public final class EffectiveConfig {
                 : "defaults:\n" + yaml.indent(2);
     }
 
+    /** A copy of {@code overrides.defaults}. */
+    public Section defaultLimits() {
+        return limits(values).copy();
+    }
+
     private static Section limits(Section of) {
         return of.section("overrides").section("defaults");
     }

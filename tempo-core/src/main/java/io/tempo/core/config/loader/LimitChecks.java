@@ -68,6 +68,9 @@ final class LimitChecks {
         Set<Object> labels = new HashSet<>();
         dimensions.forEach(
                 (attribute, label) -> {
+                    if (label == null || label.equals("")) {
+                        return; // named after the attribute
+                    }
                     if (!isLabel((String) label)) {
                         problem(path, "'" + label + "' is not a label: letters, digits and _");
                     } else if (!labels.add(label)) {
@@ -76,7 +79,7 @@ final class LimitChecks {
                 });
     }
 
-    private static boolean isLabel(String text) {
+    static boolean isLabel(String text) {
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             boolean letter = c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_';

@@ -18,6 +18,7 @@ import io.tempo.core.config.schema.YamlDocument;
 import io.tempo.core.config.schema.YamlNode;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,14 +30,18 @@ import java.util.Set;
  * them.
  *
  * @param byTenant limits by tenant id; {@code *} is for tenants that are not named
+ * @param sections the same limits by key; not to be changed
  * @param warnings what has no effect, or is likely a mistake
  * @param yaml the same as text, for the status page; "" if there are none
  */
 public record TenantLimits(
-        Map<String, Limits> byTenant, List<ConfigProblem> warnings, String yaml) {
+        Map<String, Limits> byTenant,
+        Map<String, Section> sections,
+        List<ConfigProblem> warnings,
+        String yaml) {
 
     /** No tenant has limits of its own. */
-    public static final TenantLimits NONE = new TenantLimits(Map.of(), List.of(), "");
+    public static final TenantLimits NONE = new TenantLimits(Map.of(), Map.of(), List.of(), "");
 
     /**
      * Reads the file.
@@ -67,7 +72,7 @@ public record TenantLimits(
                                 : ExpandedText.of(text));
         List<ConfigProblem> problems = new ArrayList<>();
         List<ConfigProblem> warnings = new ArrayList<>();
-        Map<String, Limits> byTenant = new LinkedHashMap<>();
+        Map<String, Section> byTenant = new LinkedHashMap<>();
         StringBuilder yaml = new StringBuilder();
         for (YamlNode.Entry entry : root.entries()) {
             if (!entry.key().equals("overrides")) {
@@ -96,14 +101,17 @@ public record TenantLimits(
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        return new TenantLimits(Map.copyOf(byTenant), List.copyOf(warnings), yaml.toString());
+        Map<String, Limits> limits = new HashMap<>();
+        byTenant.forEach((tenant, section) -> limits.put(tenant, Limits.of(section)));
+        return new TenantLimits(
+                Map.copyOf(limits), Map.copyOf(byTenant), List.copyOf(warnings), yaml.toString());
     }
 
     private record Reader(
             OverridesConfig config,
             List<ConfigProblem> problems,
             List<ConfigProblem> warnings,
-            Map<String, Limits> byTenant,
+            Map<String, Section> byTenant,
             Set<String> warned,
             StringBuilder yaml) {
 
@@ -162,7 +170,7 @@ public record TenantLimits(
             limits.setAt(
                     "read.max_condition_groups_per_tag_query",
                     (long) config.defaults().read().maxConditionGroupsPerTagQuery());
-            byTenant.put(entry.key(), Limits.of(limits));
+            byTenant.put(entry.key(), limits);
             Rendering.named(yaml, entry.key(), limits);
         }
 

@@ -70,6 +70,15 @@ public final class Section {
         return List.copyOf(items);
     }
 
+    /** A copy whose keys, also those of inner blocks, can be set without changing this section. */
+    public Section copy() {
+        Section copy = new Section(schema);
+        values.forEach(
+                (key, value) -> copy.values.put(key, value instanceof Section s ? s.copy() : value));
+        copy.written.addAll(written);
+        return copy;
+    }
+
     public SchemaNode.Block schema() {
         return schema;
     }

@@ -66,6 +66,8 @@ class DocumentationTest {
                                 "(zipkin|jaeger\\.protocols\\.thrift_http)\\.(?!endpoint|parse)",
                                 "otlp.protocols.http.")
                         .replaceFirst("thrift_binary\\.(?!endpoint)", "thrift_compact.")
+                        .replaceFirst(
+                                "overrides\\.user_conf\\w+\\.client\\.(?=\\w+\\.)", "storage.trace.")
                         .replace("kafka.auth.tls.", "kafka.tls.")
                         .replace("kafka.auth.plain_text.", "kafka.auth.sasl.");
         return shared.replaceFirst(

@@ -1,0 +1,58 @@
+package io.tempo.core.config;
+
+import io.tempo.core.config.schema.Section;
+
+import java.time.Duration;
+import java.util.Locale;
+
+/**
+ * Block {@code overrides.user_configurable_overrides}: limits that are set through {@code
+ * /api/overrides}.
+ *
+ * @param pollInterval between reads of the stored limits; zero to read them only at the start
+ */
+public record UserOverridesConfig(boolean enabled, Duration pollInterval, Client client, Api api) {
+
+    static UserOverridesConfig of(Section s) {
+        return new UserOverridesConfig(
+                s.bool("enabled"),
+                s.duration("poll_interval"),
+                Client.of(s.section("client")),
+                new Api(s.section("api").bool("check_for_conflicting_runtime_overrides")));
+    }
+
+    /**
+     * The store of the limits.
+     *
+     * @param backend "" for the store of the traces
+     * @param confirmVersioning whether writes fail if the store refuses conditional ones
+     */
+    public record Client(
+            String backend,
+            boolean confirmVersioning,
+            StorageConfig.Local local,
+            S3Config s3,
+            GcsConfig gcs,
+            AzureConfig azure)
+            implements StoreConfig {
+
+        static Client of(Section s) {
+            return new Client(
+                    s.text("backend"),
+                    s.bool("confirm_versioning"),
+                    StorageConfig.Local.of(s.section("local")),
+                    S3Config.of(s.section("s3")),
+                    GcsConfig.of(s.section("gcs")),
+                    AzureConfig.of(s.section("azure")));
+        }
+
+        /** Only defined if {@link #backend} is set. */
+        @Override
+        public StorageBackend kind() {
+            return StorageBackend.valueOf(backend().toUpperCase(Locale.ROOT));
+        }
+    }
+
+    /** Block {@code api}. */
+    public record Api(boolean checkForConflictingRuntimeOverrides) {}
+}
