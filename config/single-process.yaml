@@ -56,6 +56,7 @@ live_store:
     # The most that a power cut may cost. 0s forces each request to the disk before it is
     # acknowledged. A killed process loses nothing either way.
     # fsync_interval: 500ms
+  shutdown_marker_dir: ./tempo-data/live-store/shutdown-marker
   # How long a finished block is also kept here, where it is searched fastest.
   # complete_block_timeout: 20m
 

@@ -68,7 +68,9 @@ final class RuntimeLimitsTest {
         int port = path.equals("/v1/traces") ? tempo.otlpHttpPort() : tempo.httpPort();
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(URI.create("http://localhost:" + port + path))
-                        .method(method, HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')))
+                        .method(
+                                method,
+                                HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')))
                         .header("Content-Type", "application/json")
                         .header("Accept", "application/json")
                         .header("X-Scope-OrgID", "shop");
@@ -180,9 +182,12 @@ final class RuntimeLimitsTest {
                         .formatted(Instant.now().getEpochSecond());
         Eventually.until("spans are accepted", () -> status("POST", "/v1/traces", span) == 200);
         assertThat(get("/usage_metrics"))
-                .containsPattern("_total\\{service='cart',tenant='shop',tracker='cost-attribution'} [1-9]");
+                .containsPattern(
+                        "_total\\{service='cart',tenant='shop',tracker='cost-attribution'} [1-9]");
         Eventually.passes(
                 "span metrics are made",
-                () -> assertThat(get("/generator/metrics")).contains("traces_spanmetrics_calls_total{"));
+                () ->
+                        assertThat(get("/generator/metrics"))
+                                .contains("traces_spanmetrics_calls_total{"));
     }
 }

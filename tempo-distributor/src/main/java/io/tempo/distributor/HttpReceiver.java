@@ -18,6 +18,7 @@ import io.tempo.core.server.BodyDecoder;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.server.Timeouts;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -105,7 +106,7 @@ final class HttpReceiver implements HttpService {
         if (config.readTimeout().isZero()) {
             return body;
         }
-        long millis = ReceiverServers.atMostLongest(config.readTimeout()).toMillis();
+        long millis = Timeouts.atMostLongest(config.readTimeout()).toMillis();
         Future<?> timeout =
                 ctx.eventLoop().schedule(ctx::timeoutNow, millis, TimeUnit.MILLISECONDS);
         return body.whenComplete((read, failure) -> timeout.cancel(false));

@@ -44,7 +44,7 @@ final class KafkaReceiver implements AutoCloseable {
     private static final Duration POLL_TIME = Duration.ofMillis(500);
     private static final Duration BROKER_TIME = Duration.ofSeconds(5);
     private static final BackoffConfig RETRIES =
-            BackoffConfig.endless(Duration.ofMillis(100), Duration.ofSeconds(10));
+            new BackoffConfig(Duration.ofMillis(100), Duration.ofSeconds(10));
 
     /** Small records are stored together, since each write waits for a disk or a broker. */
     private static final int REQUEST_BYTES = 1 << 20;

@@ -104,6 +104,9 @@ final class ConfigurationCheck {
         attempt(() -> new Security(config, Clock.systemUTC(), new SimpleMeterRegistry()).close());
         attempt(() -> Listeners.tls("http", config.server(), config.server().httpTlsConfig()));
         attempt(() -> Listeners.tls("grpc", config.server(), config.server().grpcTlsConfig()));
+        if (config.internalServer().enable()) {
+            attempt(() -> Listeners.tls(config.internalServer()));
+        }
     }
 
     private void target() {

@@ -3,21 +3,26 @@ package io.tempo.app.process;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
+import io.tempo.core.config.InternalServerConfig;
 import io.tempo.core.config.ListenerTlsConfig;
+import io.tempo.core.config.ReceiversConfig;
 import io.tempo.core.config.ServerConfig;
 import io.tempo.core.server.Gate;
 import io.tempo.core.server.ListenAddress;
 import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.PlainErrors;
+import io.tempo.core.server.RequestDurations;
 import io.tempo.core.server.Servers;
+import io.tempo.core.server.Timeouts;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
-/** The process' own two servers, HTTP and gRPC, as block {@code server} describes them. */
+/** The servers of the process itself: HTTP, gRPC and, if enabled, the internal one. */
 final class Listeners implements AutoCloseable {
 
     /** More than the longest accepted query takes, each byte of it percent-encoded. */
@@ -35,8 +40,12 @@ final class Listeners implements AutoCloseable {
      */
     private static final Duration PING_INTERVAL = Duration.ofSeconds(5);
 
+    /** Tempo's default, which leaves {@link #PING_INTERVAL} in effect. */
+    private static final Duration DEFAULT_KEEPALIVE = Duration.ofHours(2);
+
     private final ServerBuilder http;
     private final ServerBuilder grpc;
+    private final Optional<ServerBuilder> internal;
     private final List<Server> servers = new ArrayList<>();
     private int httpPort;
     private int grpcPort;
@@ -46,7 +55,8 @@ final class Listeners implements AutoCloseable {
      *
      * @throws IOException naming the key, and the file, of a certificate or key that cannot be used
      */
-    Listeners(ServerConfig config, Gate gate) throws IOException {
+    Listeners(ServerConfig config, InternalServerConfig second, Gate gate, RequestDurations durations)
+            throws IOException {
         http =
                 listener(
                                 ListenAddress.of(
@@ -62,12 +72,26 @@ final class Listeners implements AutoCloseable {
                                         config.grpcListenAddress(), config.grpcListenPort()),
                                 tls("grpc", config, config.grpcTlsConfig()),
                                 gate,
-                                0)
+                                config.grpcListenConnLimit())
                         // Streams have limits of their own; nothing else on this port takes long.
                         .requestTimeout(Duration.ZERO)
                         .pingInterval(PING_INTERVAL)
-                        .idleTimeout(unlessForever(config.grpcServerMaxConnectionIdle()))
-                        .maxConnectionAge(unlessForever(config.grpcServerMaxConnectionAge()));
+                        .idleTimeout(unlessForever(config.grpcServerMaxConnectionIdle()));
+        Duration pings = config.grpcServerKeepaliveTime();
+        Timeouts.keepalive(
+                grpc,
+                new ReceiversConfig.ServerParameters(
+                        unlessForever(config.grpcServerMaxConnectionIdle()),
+                        unlessForever(config.grpcServerMaxConnectionAge()),
+                        unlessForever(config.grpcServerMaxConnectionAgeGrace()),
+                        pings.equals(DEFAULT_KEEPALIVE) ? Duration.ZERO : pings,
+                        config.grpcServerKeepaliveTimeout()));
+        if (config.httpServerReadTimeout().isPositive()) {
+            http.decorator(Timeouts.forBodies(config.httpServerReadTimeout()));
+        }
+        http.decorator(durations);
+        grpc.decorator(durations);
+        internal = second.enable() ? Optional.of(internal(second, gate)) : Optional.empty();
         if (config.grpcServerMaxConcurrentStreams() > 0) {
             grpc.http2MaxStreamsPerConnection(config.grpcServerMaxConcurrentStreams());
         }
@@ -86,6 +110,22 @@ final class Listeners implements AutoCloseable {
                 config,
                 server.tlsCipherSuites(),
                 server.tlsMinVersion());
+    }
+
+    /** The same for the internal server. */
+    static ListenerTls tls(InternalServerConfig config) throws IOException {
+        return ListenerTls.of(
+                "internal_server.http_tls_config",
+                config.httpTlsConfig(),
+                config.tlsCipherSuites(),
+                config.tlsMinVersion());
+    }
+
+    private static ServerBuilder internal(InternalServerConfig config, Gate gate)
+            throws IOException {
+        InetSocketAddress address =
+                ListenAddress.of(config.httpListenAddress(), config.httpListenPort());
+        return listener(address, tls(config), gate, 0);
     }
 
     private static ServerBuilder listener(
@@ -109,6 +149,11 @@ final class Listeners implements AutoCloseable {
         return http;
     }
 
+    /** The internal server, if enabled, to add routes to before {@link #open}. */
+    Optional<ServerBuilder> internal() {
+        return internal;
+    }
+
     /** The gRPC server, to add services to before {@link #open}. */
     ServerBuilder grpc() {
         return grpc;
@@ -122,6 +167,9 @@ final class Listeners implements AutoCloseable {
     void open() throws IOException {
         httpPort = open(http);
         grpcPort = open(grpc);
+        if (internal.isPresent()) {
+            open(internal.get());
+        }
     }
 
     private int open(ServerBuilder builder) throws IOException {

@@ -44,8 +44,7 @@ public final class ObjectStores {
      *
      * @throws IOException naming the key that is wrong, or the store and its response
      */
-    public static ObjectStore open(StoreConfig config, MeterRegistry metrics)
-            throws IOException {
+    public static ObjectStore open(StoreConfig config, MeterRegistry metrics) throws IOException {
         return switch (config.kind()) {
             case LOCAL -> {
                 try {

@@ -102,7 +102,8 @@ final class OverridesPart {
     /** Stores name their keys as those below {@code storage.trace}. */
     private static IOException withKey(Config config, IOException e) {
         return store(config) instanceof UserOverridesConfig.Client
-                ? new IOException(String.valueOf(e.getMessage()).replace("storage.trace", CLIENT), e)
+                ? new IOException(
+                        String.valueOf(e.getMessage()).replace("storage.trace", CLIENT), e)
                 : e;
     }
 
@@ -119,7 +120,8 @@ final class OverridesPart {
         boolean hasTraces = where.root().equals(config.storage().trace().root());
         StoredOverrides stored =
                 new StoredOverrides(
-                        new OverridesStore(objects, hasTraces, settings.client().confirmVersioning()),
+                        new OverridesStore(
+                                objects, hasTraces, settings.client().confirmVersioning()),
                         shell.tenants().overrides(),
                         defaults,
                         shell.metrics());
@@ -163,7 +165,8 @@ final class OverridesPart {
 
     private JsonNode tenants() {
         Set<String> runtime = overrides.tenantsWithLimits();
-        Set<String> user = stored.keySet().stream().map(TenantId::value).collect(Collectors.toSet());
+        Set<String> user =
+                stored.keySet().stream().map(TenantId::value).collect(Collectors.toSet());
         Set<String> names = new TreeSet<>(runtime);
         names.addAll(user);
         ObjectNode page = page();

@@ -17,6 +17,7 @@ import io.tempo.core.server.AdminRoutes;
 import io.tempo.core.server.BuildInfo;
 import io.tempo.core.server.Gate;
 import io.tempo.core.server.Readiness;
+import io.tempo.core.server.RequestDurations;
 import io.tempo.core.server.StatusPage;
 
 import org.slf4j.Logger;
@@ -43,6 +44,7 @@ final class Shell implements AutoCloseable {
     private final Clock clock = Clock.systemUTC();
     private final PrometheusMeterRegistry metrics =
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private final RequestDurations requests = new RequestDurations(metrics);
     private final Readiness readiness = new Readiness();
     private final MemoryShares memory;
     private final Parts parts = new Parts();
@@ -69,13 +71,14 @@ final class Shell implements AutoCloseable {
         Security security = new Security(config, clock, metrics);
         gate = security.gate();
         try {
-            listeners = new Listeners(config.server(), gate);
+            listeners = new Listeners(config.server(), config.internalServer(), gate, requests);
             overrides = Overrides.start(config.overrides(), loaded.expandEnvironment());
         } catch (IOException | RuntimeException e) {
             security.close();
             throw e;
         }
         bindMetrics();
+        LimitMetrics.bind(overrides, metrics, MemoryShares.labelledTenants(heap));
         if (gate.requiresTokens()) {
             serving("auth", security);
         }
@@ -198,6 +201,7 @@ final class Shell implements AutoCloseable {
         AdminRoutes admin =
                 new AdminRoutes(readiness, metrics, new StatusPages(loaded, overrides), pages);
         admin.register(http(), config().httpApiPrefix());
+        listeners.internal().ifPresent(second -> admin.register(second, config().httpApiPrefix()));
         grpc(builder -> GrpcHealth.register(builder, readiness));
         if (!config().redactionEnabled()) {
             Security.refuseRedactions(listeners.http(), config().httpApiPrefix());

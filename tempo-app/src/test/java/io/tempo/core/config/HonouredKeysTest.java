@@ -46,7 +46,6 @@ class HonouredKeysTest {
         collectCalls();
         collectHonoured(Schema.ROOT, "", SchemaNode.Mark.HONOURED);
         collectRead(Config.class, Schema.ROOT, "");
-        System.out.println("XX " + Sets.difference(honoured, read) + "\nXX " + Sets.difference(read, honoured) + "\nXX " + unusedComponents);
         assertThat(Sets.difference(honoured, read)).as("marked +, but not read").isEmpty();
         assertThat(Sets.difference(read, honoured)).as("read, but not marked +").isEmpty();
         assertThat(unusedComponents).as("record components that nothing reads").isEmpty();

@@ -16,8 +16,7 @@ import java.util.UUID;
 record BlockFailure(TenantId tenant, UUID block, int failures, Instant until, String reason) {
 
     private static final Duration LONGEST = Duration.ofDays(1);
-    private static final BackoffConfig WAITS =
-            BackoffConfig.endless(Duration.ofMinutes(1), LONGEST);
+    private static final BackoffConfig WAITS = new BackoffConfig(Duration.ofMinutes(1), LONGEST);
 
     /**
      * After one more failure.

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 class BackendWorkerTest {
 
     private static final BackoffConfig PAUSES =
-            BackoffConfig.endless(Duration.ofMillis(1), Duration.ofMillis(10));
+            new BackoffConfig(Duration.ofMillis(1), Duration.ofMillis(10));
 
     private final Simulation world = new Simulation();
     private final Simulation.Server server = world.new Server("a");

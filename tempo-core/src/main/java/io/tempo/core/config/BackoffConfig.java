@@ -9,18 +9,12 @@ import java.time.Duration;
  *
  * @param minPeriod how long to wait after the first failure
  * @param maxPeriod the longest to wait
- * @param maxRetries 0 for no end
  */
-public record BackoffConfig(Duration minPeriod, Duration maxPeriod, int maxRetries) {
+public record BackoffConfig(Duration minPeriod, Duration maxPeriod) {
 
     static BackoffConfig of(Section s) {
         return new BackoffConfig(
-                s.duration("min_period"), s.duration("max_period"), s.integer("max_retries"));
-    }
-
-    /** Without an end to the retries. */
-    public static BackoffConfig endless(Duration minPeriod, Duration maxPeriod) {
-        return new BackoffConfig(minPeriod, maxPeriod, 0);
+                s.duration("min_period"), s.duration("max_period"));
     }
 
     /**

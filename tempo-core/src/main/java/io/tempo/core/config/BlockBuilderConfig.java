@@ -2,7 +2,6 @@ package io.tempo.core.config;
 
 import io.tempo.core.config.schema.Section;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -35,14 +34,13 @@ public record BlockBuilderConfig(
     /**
      * Block {@code block_builder.wal}.
      *
-     * @param path not used: what is not yet in blocks is in Kafka
      * @param ingestionTimeRangeSlack how far after its arrival the end of a span may lie to count
      *     for the time range of its block
      */
-    public record Wal(Path path, Duration ingestionTimeRangeSlack) {
+    public record Wal(Duration ingestionTimeRangeSlack) {
 
         static Wal of(Section s) {
-            return new Wal(s.path("path"), s.duration("ingestion_time_range_slack"));
+            return new Wal(s.duration("ingestion_time_range_slack"));
         }
     }
 }

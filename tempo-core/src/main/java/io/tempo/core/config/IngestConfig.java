@@ -38,15 +38,11 @@ public record IngestConfig(Kafka kafka) {
             boolean tlsEnabled,
             @Inline ClientTlsConfig tls,
             String consumerGroup,
-            Duration consumerGroupOffsetCommitInterval,
-            Duration lastProducedOffsetRetryTimeout,
             boolean autoCreateTopicEnabled,
             int autoCreateTopicDefaultPartitions,
             int producerMaxRecordSizeBytes,
             long producerMaxBufferedBytes,
             String producerCompression,
-            Duration targetConsumerLagAtStartup,
-            Duration maxConsumerLagAtStartup,
             Duration consumerGroupLagMetricUpdateInterval) {
 
         static Kafka of(Section s) {
@@ -63,15 +59,11 @@ public record IngestConfig(Kafka kafka) {
                     s.bool("tls_enabled"),
                     ClientTlsConfig.of(s),
                     s.text("consumer_group"),
-                    s.duration("consumer_group_offset_commit_interval"),
-                    s.duration("last_produced_offset_retry_timeout"),
                     s.bool("auto_create_topic_enabled"),
                     s.integer("auto_create_topic_default_partitions"),
                     s.integer("producer_max_record_size_bytes"),
                     s.number("producer_max_buffered_bytes"),
                     s.text("producer_compression"),
-                    s.duration("target_consumer_lag_at_startup"),
-                    s.duration("max_consumer_lag_at_startup"),
                     s.duration("consumer_group_lag_metric_update_interval"));
         }
     }

@@ -69,27 +69,22 @@ public record Limits(
      * What may be asked.
      *
      * @param maxBytesPerTagValuesQuery of an answer; 0 for no limit
-     * @param maxBlocksPerTagValuesQuery 0 for no limit
      * @param maxSearchDuration zero for {@code query_frontend.search.max_duration}
      * @param maxMetricsDuration zero for {@code query_frontend.metrics.max_duration}
      */
     public record Read(
             int maxBytesPerTagValuesQuery,
-            int maxBlocksPerTagValuesQuery,
             int maxConditionGroupsPerTagQuery,
             Duration maxSearchDuration,
             Duration maxMetricsDuration,
-            boolean unsafeQueryHints,
             boolean leftPadTraceIds) {
 
         public static Read of(Section s) {
             return new Read(
                     s.integer("max_bytes_per_tag_values_query"),
-                    s.integer("max_blocks_per_tag_values_query"),
                     s.integer("max_condition_groups_per_tag_query"),
                     s.duration("max_search_duration"),
                     s.duration("max_metrics_duration"),
-                    s.bool("unsafe_query_hints"),
                     s.bool("left_pad_trace_ids"));
         }
     }
@@ -147,7 +142,6 @@ public record Limits(
      * @param spanNameSanitization "", {@code dry_run} or {@code enabled}
      */
     public record MetricsGenerator(
-            int ringSize,
             List<String> processors,
             int maxActiveSeries,
             int maxActiveEntities,
@@ -162,12 +156,10 @@ public record Limits(
             Map<String, Secret> remoteWriteHeaders,
             Duration ingestionTimeRangeSlack,
             String spanNameSanitization,
-            Forwarder forwarder,
             Processor processor) {
 
         public static MetricsGenerator of(Section s) {
             return new MetricsGenerator(
-                    s.integer("ring_size"),
                     s.texts("processors"),
                     s.integer("max_active_series"),
                     s.integer("max_active_entities"),
@@ -182,21 +174,12 @@ public record Limits(
                     s.secretMap("remote_write_headers"),
                     s.duration("ingestion_time_range_slack"),
                     s.text("span_name_sanitization"),
-                    Forwarder.of(s.section("forwarder")),
                     Processor.of(s.section("processor")));
         }
 
         /** The name that exemplars have for the trace's id. */
         public String traceIdLabel() {
             return traceIdLabelName().isEmpty() ? "traceID" : traceIdLabelName();
-        }
-    }
-
-    /** 0 for the defaults. */
-    public record Forwarder(int queueSize, int workers) {
-
-        public static Forwarder of(Section s) {
-            return new Forwarder(s.integer("queue_size"), s.integer("workers"));
         }
     }
 

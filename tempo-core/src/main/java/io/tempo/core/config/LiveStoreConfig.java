@@ -11,13 +11,11 @@ import java.util.List;
  *
  * @param ring who this live-store is, and where it answers
  * @param commitInterval between commits of Kafka offsets; zero for one after each batch
- * @param queryBlockConcurrency blocks searched at a time by one query
  * @param completeBlockTimeout how long a finished block is kept here
  * @param completeBlockConcurrency blocks being finished at a time
  * @param blockReclaimGrace between hiding a block and deleting its files
  * @param shutdownMarkerDir records that a downscale is prepared
  * @param flushCheckPeriod between sweeps for traces and blocks to cut
- * @param flushOpTimeout between clean-ups, and how long a stop waits for flushes
  * @param maxTraceLive after which a trace is cut though spans still arrive
  * @param maxTraceIdle after which a trace without new spans is cut
  * @param maxLiveTracesBytes of live traces that are held before writers must wait; 0 for no limit
@@ -30,16 +28,13 @@ import java.util.List;
  */
 public record LiveStoreConfig(
         Ring ring,
-        Metrics metrics,
         Duration commitInterval,
         Wal wal,
-        int queryBlockConcurrency,
         Duration completeBlockTimeout,
         int completeBlockConcurrency,
         Duration blockReclaimGrace,
         Path shutdownMarkerDir,
         Duration flushCheckPeriod,
-        Duration flushOpTimeout,
         Duration maxTraceLive,
         Duration maxTraceIdle,
         long maxLiveTracesBytes,
@@ -53,16 +48,13 @@ public record LiveStoreConfig(
     static LiveStoreConfig of(Section s) {
         return new LiveStoreConfig(
                 Ring.of(s.section("ring")),
-                Metrics.of(s.section("metrics")),
                 s.duration("commit_interval"),
                 Wal.of(s.section("wal")),
-                s.integer("query_block_concurrency"),
                 s.duration("complete_block_timeout"),
                 s.integer("complete_block_concurrency"),
                 s.duration("block_reclaim_grace"),
                 s.path("shutdown_marker_dir"),
                 s.duration("flush_check_period"),
-                s.duration("flush_op_timeout"),
                 s.duration("max_trace_live"),
                 s.duration("max_trace_idle"),
                 s.number("max_live_traces_bytes"),
@@ -101,19 +93,6 @@ public record LiveStoreConfig(
                     s.text("instance_addr"),
                     s.bool("enable_inet6"),
                     s.text("instance_zone"));
-        }
-    }
-
-    /**
-     * Metrics queries.
-     *
-     * @param timeOverlapCutoff the part of a block's time range, 0 to 1, that a query must cover to
-     *     read it without checking each span's time
-     */
-    public record Metrics(double timeOverlapCutoff) {
-
-        static Metrics of(Section s) {
-            return new Metrics(s.decimal("time_overlap_cutoff"));
         }
     }
 

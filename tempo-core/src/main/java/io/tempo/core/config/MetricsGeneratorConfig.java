@@ -17,13 +17,10 @@ public record MetricsGeneratorConfig(
         Registry registry,
         Storage storage,
         Duration metricsIngestionTimeRangeSlack,
-        String ringMode,
         String codec,
         String limiterType,
-        int ingestConcurrency,
         String instanceId,
-        boolean leaveConsumerGroupOnShutdown,
-        boolean skipStaleBacklogOnStartup) {
+        boolean leaveConsumerGroupOnShutdown) {
 
     static MetricsGeneratorConfig of(Section s) {
         return new MetricsGeneratorConfig(
@@ -31,13 +28,10 @@ public record MetricsGeneratorConfig(
                 Registry.of(s.section("registry")),
                 Storage.of(s.section("storage")),
                 s.duration("metrics_ingestion_time_range_slack"),
-                s.text("ring_mode"),
                 s.text("codec"),
                 s.text("limiter_type"),
-                s.integer("ingest_concurrency"),
                 s.text("instance_id"),
-                s.bool("leave_consumer_group_on_shutdown"),
-                s.bool("skip_stale_backlog_on_startup"));
+                s.bool("leave_consumer_group_on_shutdown"));
     }
 
     /** What is made of spans. */

@@ -12,7 +12,6 @@ import java.time.Duration;
 public record QuerierConfig(
         Query search,
         Query traceById,
-        Metrics metrics,
         PartitionRing partitionRing,
         int maxConcurrentQueries,
         FrontendWorker frontendWorker) {
@@ -21,7 +20,6 @@ public record QuerierConfig(
         return new QuerierConfig(
                 Query.of(s.section("search")),
                 Query.of(s.section("trace_by_id")),
-                Metrics.of(s.section("metrics")),
                 PartitionRing.of(s.section("partition_ring")),
                 s.integer("max_concurrent_queries"),
                 FrontendWorker.of(s.section("frontend_worker")));
@@ -36,19 +34,6 @@ public record QuerierConfig(
 
         static Query of(Section s) {
             return new Query(s.duration("query_timeout"));
-        }
-    }
-
-    /**
-     * Metrics jobs.
-     *
-     * @param concurrentBlocks read at a time by one job
-     * @param timeOverlapCutoff as {@link LiveStoreConfig.Metrics#timeOverlapCutoff}
-     */
-    public record Metrics(int concurrentBlocks, double timeOverlapCutoff) {
-
-        static Metrics of(Section s) {
-            return new Metrics(s.integer("concurrent_blocks"), s.decimal("time_overlap_cutoff"));
         }
     }
 

@@ -10,7 +10,6 @@ import java.util.Optional;
  * Block {@code query_frontend}: the public API, and how a query is cut into jobs.
  *
  * @param maxOutstandingPerTenant jobs that may wait; beyond, queries are refused with 429
- * @param maxBatchSize jobs handed to a querier at a time
  * @param maxRetries attempts of a job in all
  * @param apiTimeout of a request; zero for none
  * @param urlDenyList regular expressions (RE2); a request whose URL matches one is refused
@@ -20,13 +19,11 @@ import java.util.Optional;
  */
 public record QueryFrontendConfig(
         int maxOutstandingPerTenant,
-        int maxBatchSize,
         int maxRetries,
         Search search,
         TraceById traceById,
         Metrics metrics,
         boolean multiTenantQueriesEnabled,
-        int responseConsumers,
         Duration apiTimeout,
         List<String> urlDenyList,
         McpServer mcpServer,
@@ -38,13 +35,11 @@ public record QueryFrontendConfig(
     static QueryFrontendConfig of(Section s) {
         return new QueryFrontendConfig(
                 s.integer("max_outstanding_per_tenant"),
-                s.integer("max_batch_size"),
                 s.integer("max_retries"),
                 Search.of(s.section("search")),
                 TraceById.of(s.section("trace_by_id")),
                 Metrics.of(s.section("metrics")),
                 s.bool("multi_tenant_queries_enabled"),
-                s.integer("response_consumers"),
                 s.duration("api_timeout"),
                 s.texts("url_deny_list"),
                 McpServer.of(s.section("mcp_server")),
@@ -61,8 +56,6 @@ public record QueryFrontendConfig(
      * @param maxResultLimit the most results a client may ask for; 0 for no limit
      * @param maxDuration the longest time range; zero for no limit
      * @param queryBackendAfter the time before now that a request without a range covers
-     * @param ingesterShards jobs that the recent time range is cut into
-     * @param mostRecentShards shards that a newest-first answer is cut into
      * @param maxSpansPerSpanSet the most that a client may ask for; 0 for no limit
      * @param timeout zero for none
      */
@@ -73,8 +66,6 @@ public record QueryFrontendConfig(
             int maxResultLimit,
             Duration maxDuration,
             Duration queryBackendAfter,
-            int ingesterShards,
-            int mostRecentShards,
             int defaultSpansPerSpanSet,
             int maxSpansPerSpanSet,
             Duration timeout,
@@ -90,8 +81,6 @@ public record QueryFrontendConfig(
                     s.integer("max_result_limit"),
                     s.duration("max_duration"),
                     s.duration("query_backend_after"),
-                    s.integer("ingester_shards"),
-                    s.integer("most_recent_shards"),
                     s.integer("default_spans_per_span_set"),
                     s.integer("max_spans_per_span_set"),
                     s.duration("timeout"),
@@ -116,12 +105,10 @@ public record QueryFrontendConfig(
     /**
      * Trace by id.
      *
-     * @param queryShards cuts of the id space, where {@code blocksPerShard} is 0
      * @param concurrentShards 0 for all at once
      * @param blocksPerShard blocks looked into by one job; 0 to cut the id space instead
      */
     public record TraceById(
-            int queryShards,
             int concurrentShards,
             int blocksPerShard,
             Duration durationSlo,
@@ -129,7 +116,6 @@ public record QueryFrontendConfig(
 
         static TraceById of(Section s) {
             return new TraceById(
-                    s.integer("query_shards"),
                     s.integer("concurrent_shards"),
                     s.integer("blocks_per_shard"),
                     s.duration("duration_slo"),
@@ -141,7 +127,6 @@ public record QueryFrontendConfig(
      * TraceQL metrics.
      *
      * @param maxDuration the longest time range; zero for no limit
-     * @param interval the time that one job covers of recent data
      * @param maxExemplars of an answer
      * @param maxResponseSeries 0 for no limit
      * @param maxIntervals steps of a range query
@@ -150,11 +135,8 @@ public record QueryFrontendConfig(
             int concurrentJobs,
             long targetBytesPerJob,
             Duration maxDuration,
-            Duration queryBackendAfter,
-            Duration interval,
             int maxExemplars,
             int maxResponseSeries,
-            int streamingShards,
             int maxIntervals,
             Duration durationSlo,
             double throughputBytesSlo) {
@@ -164,11 +146,8 @@ public record QueryFrontendConfig(
                     s.integer("concurrent_jobs"),
                     s.number("target_bytes_per_job"),
                     s.duration("max_duration"),
-                    s.duration("query_backend_after"),
-                    s.duration("interval"),
                     s.integer("max_exemplars"),
                     s.integer("max_response_series"),
-                    s.integer("streaming_shards"),
                     s.integer("max_intervals"),
                     s.duration("duration_slo"),
                     s.decimal("throughput_bytes_slo"));

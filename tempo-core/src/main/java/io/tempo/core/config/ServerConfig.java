@@ -23,6 +23,7 @@ public record ServerConfig(
         int httpListenConnLimit,
         String grpcListenAddress,
         int grpcListenPort,
+        int grpcListenConnLimit,
         List<String> allowedHosts,
         List<String> tlsCipherSuites,
         String tlsMinVersion,
@@ -40,8 +41,6 @@ public record ServerConfig(
         Duration grpcServerMaxConnectionAgeGrace,
         Duration grpcServerKeepaliveTime,
         Duration grpcServerKeepaliveTimeout,
-        Duration grpcServerMinTimeBetweenPings,
-        boolean grpcServerPingWithoutStreamAllowed,
         LogFormat logFormat,
         LogLevel logLevel) {
 
@@ -52,6 +51,7 @@ public record ServerConfig(
                 s.integer("http_listen_conn_limit"),
                 s.text("grpc_listen_address"),
                 s.integer("grpc_listen_port"),
+                s.integer("grpc_listen_conn_limit"),
                 s.texts("allowed_hosts"),
                 s.texts("tls_cipher_suites"),
                 s.text("tls_min_version"),
@@ -69,8 +69,6 @@ public record ServerConfig(
                 s.duration("grpc_server_max_connection_age_grace"),
                 s.duration("grpc_server_keepalive_time"),
                 s.duration("grpc_server_keepalive_timeout"),
-                s.duration("grpc_server_min_time_between_pings"),
-                s.bool("grpc_server_ping_without_stream_allowed"),
                 s.constant(LogFormat.class, "log_format"),
                 s.constant(LogLevel.class, "log_level"));
     }

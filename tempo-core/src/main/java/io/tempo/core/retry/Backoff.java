@@ -15,7 +15,7 @@ public final class Backoff {
 
     /** Waits {@code first} after the first failure, then twice as long, up to {@code longest}. */
     public Backoff(Duration first, Duration longest) {
-        this.waits = BackoffConfig.endless(first, longest);
+        this.waits = new BackoffConfig(first, longest);
     }
 
     /** Whether to try now; also true if the clock was set back to before the last failure. */

@@ -11,7 +11,7 @@ class BackoffConfigTest {
 
     @Test
     void waitsTwiceAsLongEachTime() {
-        BackoffConfig backoff = BackoffConfig.endless(Duration.ofSeconds(1), Duration.ofSeconds(5));
+        BackoffConfig backoff = new BackoffConfig(Duration.ofSeconds(1), Duration.ofSeconds(5));
         assertThat(IntStream.rangeClosed(1, 5).mapToObj(backoff::after))
                 .extracting(Duration::toSeconds)
                 .containsExactly(1L, 2L, 4L, 5L, 5L);
@@ -20,16 +20,16 @@ class BackoffConfigTest {
 
     @Test
     void theLongestWaitCountsWhereItIsShorterThanTheFirst() {
-        assertThat(BackoffConfig.endless(Duration.ofSeconds(9), Duration.ofSeconds(2)).after(1))
+        assertThat(new BackoffConfig(Duration.ofSeconds(9), Duration.ofSeconds(2)).after(1))
                 .hasSeconds(2);
     }
 
     @Test
     void neverDoesNotWaitAtAll() {
-        BackoffConfig none = BackoffConfig.endless(Duration.ZERO, Duration.ZERO);
+        BackoffConfig none = new BackoffConfig(Duration.ZERO, Duration.ZERO);
         assertThat(none.after(1)).isPositive();
         assertThat(none.after(70)).isPositive();
         Duration ages = Duration.ofMillis(Long.MAX_VALUE);
-        assertThat(BackoffConfig.endless(ages, ages).after(70)).isEqualTo(ages);
+        assertThat(new BackoffConfig(ages, ages).after(70)).isEqualTo(ages);
     }
 }

@@ -241,7 +241,6 @@ class OverridesTest {
             assertThat(limits.metricsGenerator().processors()).containsExactly("span-metrics");
             assertThat(limits.metricsGenerator().processor().spanMetrics().dimensions())
                     .containsExactly("x");
-            assertThat(limits.metricsGenerator().forwarder().workers()).isEqualTo(3);
             assertThat(limits.storage().parquetDedicatedColumns()).hasSize(1);
             assertThat(limits.forwarders()).containsExactly("f");
         }

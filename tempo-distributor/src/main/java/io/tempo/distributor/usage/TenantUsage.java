@@ -51,7 +51,6 @@ final class TenantUsage {
     private final List<String> labels = new ArrayList<>();
     private final MemoryBudget memory;
     private final Map<List<String>, Series> series = new HashMap<>();
-    
 
     /**
      * Counts by these dimensions.
@@ -141,7 +140,7 @@ final class TenantUsage {
     }
 
     private synchronized boolean add(Map<List<String>, Long> sums, int maxSeries, long nowMillis) {
-        
+
         boolean overflowed = false;
         for (Map.Entry<List<String>, Long> sum : sums.entrySet()) {
             Series counted = series.get(sum.getKey());

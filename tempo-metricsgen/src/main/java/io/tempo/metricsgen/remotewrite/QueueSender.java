@@ -76,7 +76,7 @@ final class QueueSender {
         this.closing = closing;
         this.losses = receiver.losses();
         RemoteWriteConfig.Queue config = receiver.config().queueConfig();
-        backoff = BackoffConfig.endless(config.minBackoff(), config.maxBackoff());
+        backoff = new BackoffConfig(config.minBackoff(), config.maxBackoff());
         ageLimit = config.sampleAgeLimit();
         metrics = new DeliveryMetrics(registry, tenant, receiver);
         queue = DiskQueue.open(directory, space, this::dropped);

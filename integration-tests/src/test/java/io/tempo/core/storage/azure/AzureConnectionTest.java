@@ -49,7 +49,7 @@ class AzureConnectionTest {
                         new SimpleMeterRegistry(),
                         environment,
                         this::answer,
-                        BackoffConfig.endless(Duration.ZERO, Duration.ZERO))
+                        new BackoffConfig(Duration.ZERO, Duration.ZERO))
                 .close();
     }
 

@@ -49,7 +49,7 @@ public abstract class BucketStoreContract extends ObjectStoreContract {
     protected static final int PART = PartSizes.UNIT;
 
     protected static final BackoffConfig NO_PAUSES =
-            BackoffConfig.endless(Duration.ZERO, Duration.ZERO);
+            new BackoffConfig(Duration.ZERO, Duration.ZERO);
 
     protected static final Duration PATIENCE = Duration.ofSeconds(60);
 

@@ -104,7 +104,8 @@ public final class UserLimits {
             }
             throw new IllegalArgumentException("expected a JSON object");
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("the document is not valid JSON: " + JsonProblem.of(e), e);
+            throw new IllegalArgumentException(
+                    "the document is not valid JSON: " + JsonProblem.of(e), e);
         } catch (IOException e) {
             throw new IllegalArgumentException("expected JSON in UTF-8: " + e.getMessage(), e);
         }
@@ -123,7 +124,9 @@ public final class UserLimits {
             if (field.getValue().isNull()) {
                 target.remove(key);
             } else if (field.getValue() instanceof ObjectNode inner) {
-                merge(target.get(key) instanceof ObjectNode old ? old : target.putObject(key), inner);
+                merge(
+                        target.get(key) instanceof ObjectNode old ? old : target.putObject(key),
+                        inner);
             } else {
                 target.set(key, field.getValue());
             }

@@ -161,7 +161,21 @@ public final class Schema {
         if (template.isEmpty()) {
             return;
         }
-        into.putAll(templates.get(template.substring(1)));
+        for (SchemaNode node : templates.get(template.substring(template.indexOf('@') + 1)).values()) {
+            boolean demoted = template.startsWith("-") && node.mark() == SchemaNode.Mark.HONOURED;
+            into.put(node.name(), demoted ? unsupported(node) : node);
+        }
+    }
+
+    private static SchemaNode unsupported(SchemaNode node) {
+        SchemaNode.Mark mark = SchemaNode.Mark.UNSUPPORTED;
+        return switch (node) {
+            case SchemaNode.Leaf l ->
+                    new SchemaNode.Leaf(
+                            l.name(), mark, l.type(), l.defaultValue(), l.constraint(), l.required());
+            case SchemaNode.Block b ->
+                    new SchemaNode.Block(b.name(), mark, b.shape(), b.children(), b.defaultItems());
+        };
     }
 
     private static SchemaNode.Leaf leaf(SchemaNode.Mark mark, String text) {

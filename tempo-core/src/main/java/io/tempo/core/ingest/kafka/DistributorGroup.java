@@ -8,6 +8,8 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Assignment;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.GroupSubscription;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.Configurable;
 import org.apache.kafka.common.KafkaException;
@@ -35,7 +37,7 @@ public final class DistributorGroup implements AutoCloseable {
     private static final Duration POLL = Duration.ofSeconds(10);
     private static final Duration LEAVE_TIME = Duration.ofSeconds(1);
     private static final BackoffConfig RETRIES =
-            BackoffConfig.endless(Duration.ofSeconds(1), Duration.ofMinutes(1));
+            new BackoffConfig(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
     private final AtomicInteger count = new AtomicInteger(1);
     private final String topic;

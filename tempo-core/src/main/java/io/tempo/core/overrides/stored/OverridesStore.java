@@ -133,8 +133,8 @@ public final class OverridesStore implements AutoCloseable {
             if (confirmVersioning) {
                 throw new IOException(
                         "the store does not support conditional writes; to write without them, set"
-                                + " overrides.user_configurable_overrides.client.confirm_versioning:"
-                                + " false",
+                            + " overrides.user_configurable_overrides.client.confirm_versioning:"
+                            + " false",
                         e);
             }
             objects.put(key, content);

@@ -36,7 +36,9 @@ public final class StoredOverrides implements AutoCloseable {
     private final Counter failures;
     private final Map<TenantId, UserLimits> limits = new ConcurrentHashMap<>();
 
-    /** Held from reading a document until it is in {@link #limits}, so none replaces a newer one. */
+    /**
+     * Held from reading a document until it is in {@link #limits}, so none replaces a newer one.
+     */
     private final Object lock = new Object();
 
     private final ScheduledExecutorService poller =
@@ -66,7 +68,9 @@ public final class StoredOverrides implements AutoCloseable {
         poll();
         if (interval.isPositive()) {
             long nanos = interval.toNanos();
-            var _ = poller.scheduleWithFixedDelay(this::tryPoll, nanos, nanos, TimeUnit.NANOSECONDS);
+            var _ =
+                    poller.scheduleWithFixedDelay(
+                            this::tryPoll, nanos, nanos, TimeUnit.NANOSECONDS);
         }
     }
 

@@ -22,7 +22,7 @@ public final class AzureObjectStore extends BucketStore {
 
     private static final int ATTEMPTS = 6;
     private static final BackoffConfig BACKOFF =
-            BackoffConfig.endless(Duration.ofMillis(200), Duration.ofSeconds(4));
+            new BackoffConfig(Duration.ofMillis(200), Duration.ofSeconds(4));
 
     private AzureObjectStore(AzureBucket bucket, BucketSettings settings, RequestMetrics metrics) {
         super(bucket, settings, metrics);

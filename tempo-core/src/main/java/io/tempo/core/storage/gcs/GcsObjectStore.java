@@ -19,7 +19,7 @@ public final class GcsObjectStore extends BucketStore {
 
     /** Begins at a second, because GCS throttles an object that is written more often. */
     private static final BackoffConfig BACKOFF =
-            BackoffConfig.endless(Duration.ofSeconds(1), Duration.ofSeconds(16));
+            new BackoffConfig(Duration.ofSeconds(1), Duration.ofSeconds(16));
 
     /** A copy is one request, which may time out for larger objects. */
     private static final long LARGEST_COPY = 256 << 20;

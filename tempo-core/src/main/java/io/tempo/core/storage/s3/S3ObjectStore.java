@@ -125,7 +125,7 @@ public final class S3ObjectStore extends BucketStore {
         return new BucketSettings(
                 BucketSettings.prefix("storage.trace.s3.prefix", config.prefix()),
                 config.retryMaxAttempts(),
-                BackoffConfig.endless(first, longest.compareTo(first) < 0 ? first : longest),
+                new BackoffConfig(first, longest.compareTo(first) < 0 ? first : longest),
                 config.hedgeRequestsAt(),
                 config.hedgeRequestsUpTo(),
                 config.listBlocksConcurrency(),

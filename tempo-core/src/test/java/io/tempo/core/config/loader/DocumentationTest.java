@@ -2,6 +2,8 @@ package io.tempo.core.config.loader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Maps;
+
 import io.tempo.core.config.StorageConfig;
 import io.tempo.core.config.schema.Rendering;
 import io.tempo.core.config.schema.Schema;
@@ -15,7 +17,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -34,22 +40,38 @@ class DocumentationTest {
         String keys = document();
         keys = keys.substring(keys.indexOf("\n## Keys"), keys.indexOf("\n## Limits of single"));
         Map<String, String> listed = new TreeMap<>();
-        Map<String, String> later = new TreeMap<>();
+        
         for (String line : keys.split("\n")) {
             Matcher row = ROW.matcher(line);
-            if (row.matches() && row.group(3).startsWith("*not yet*")) {
-                later.put(row.group(1), row.group(2) == null ? "" : row.group(2));
-            } else if (row.matches()) {
+            if (row.matches()) {
                 listed.put(row.group(1), row.group(2) == null ? "" : row.group(2));
             } else {
-                assertThat(line).matches("|## .*|### .*|Keys marked .*|\\| Key .*|\\|---.*");
+                assertThat(line).matches("|## .*|### .*|\\| Key .*|\\|---.*");
             }
         }
         Map<String, String> honoured = new TreeMap<>();
         Map<String, String> unsupported = new TreeMap<>();
         collect(Schema.ROOT, "", SchemaNode.Mark.HONOURED, honoured, unsupported);
-        assertThat(listed).isEqualTo(honoured);
-        assertThat(unsupported).containsAllEntriesOf(later);
+        assertThat(Maps.difference(listed, honoured)).hasToString("equal");
+    }
+
+    /** A name in that section stands for all keys whose path has it; {@code *} for any letters. */
+    @Test
+    void everyKeyThatWarnsIsListed() throws IOException {
+        String text = document().replaceAll("(?s).*\n## Keys without effect|\n## Where.*", "");
+        Map<String, String> honoured = new TreeMap<>();
+        Map<String, String> unsupported = new TreeMap<>();
+        collect(Schema.ROOT, "", SchemaNode.Mark.HONOURED, honoured, unsupported);
+        Set<String> unlisted = new TreeSet<>(unsupported.keySet());
+        unlisted.removeIf(key -> key.startsWith("internal_server."));
+        for (MatchResult name : Pattern.compile("`([\\w.*]+)`").matcher(text).results().toList()) {
+            String regex = name.group(1).replace(".", "\\.").replace("*", "\\w*");
+            Predicate<String> named =
+                    Pattern.compile("(^|\\.)" + regex + "($|[.\\[])").asPredicate();
+            assertThat(unsupported.keySet()).as(name.group()).anyMatch(named);
+            unlisted.removeIf(named);
+        }
+        assertThat(unlisted).isEmpty();
     }
 
     /** As documented: what follows from the machine is not its name here. */
@@ -68,6 +90,7 @@ class DocumentationTest {
                         .replaceFirst("thrift_binary\\.(?!endpoint)", "thrift_compact.")
                         .replaceFirst(
                                 "overrides\\.user_conf\\w+\\.client\\.(?=\\w+\\.)", "storage.trace.")
+                        .replaceFirst("internal_(?=server\\.(http_)?tls)", "")
                         .replace("kafka.auth.tls.", "kafka.tls.")
                         .replace("kafka.auth.plain_text.", "kafka.auth.sasl.");
         return shared.replaceFirst(

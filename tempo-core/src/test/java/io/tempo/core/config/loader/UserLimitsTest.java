@@ -77,10 +77,28 @@ final class UserLimitsTest {
     void acceptedDocumentsRoundTrip() throws IOException {
         List<String> values =
                 List.of(
-                        "null", "true", "-1", "2.5", "1e999", "99999999999999999999", "''", "'30s'",
-                        "'both'", "[]", "[null]", "[1, 2]", "['a']", "[[]]", "[{}]", "{}",
-                        "{'a': null}", "{'service': true}", "{'a': 'b'}", "[{'name': 'n'}]",
-                        "[{'include': {'match_type': 'strict', 'attributes': [{'key': 'k', 'value': 1}]}}]");
+                        "null",
+                        "true",
+                        "-1",
+                        "2.5",
+                        "1e999",
+                        "99999999999999999999",
+                        "''",
+                        "'30s'",
+                        "'both'",
+                        "[]",
+                        "[null]",
+                        "[1, 2]",
+                        "['a']",
+                        "[[]]",
+                        "[{}]",
+                        "{}",
+                        "{'a': null}",
+                        "{'service': true}",
+                        "{'a': 'b'}",
+                        "[{'name': 'n'}]",
+                        "[{'include': {'match_type': 'strict', 'attributes': [{'key': 'k', 'value':"
+                            + " 1}]}}]");
         Section defaults = Section.defaults(Schema.LIMITS);
         List<String> shapes = new ArrayList<>();
         shapes(new ObjectMapper().readTree(UserLimits.of(defaults).toBytes()), "%s", shapes);

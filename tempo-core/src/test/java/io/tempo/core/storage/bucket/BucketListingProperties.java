@@ -42,7 +42,7 @@ class BucketListingProperties {
                                 Bucket.class.getClassLoader(),
                                 new Class<?>[] {Bucket.class},
                                 (_, _, args) -> page(names, (Listing) args[0], inclusive, random));
-        BackoffConfig backoff = BackoffConfig.endless(Duration.ZERO, Duration.ZERO);
+        BackoffConfig backoff = new BackoffConfig(Duration.ZERO, Duration.ZERO);
         BucketSettings settings =
                 new BucketSettings(
                         "", 1, backoff, Duration.ZERO, 0, concurrency, PartSizes.of(0), 1, 0);

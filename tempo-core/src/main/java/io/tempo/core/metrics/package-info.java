@@ -1,0 +1,2 @@
+/** Helpers for the metrics that a process has about itself. */
+package io.tempo.core.metrics;
