@@ -81,6 +81,7 @@ final class Training {
           http_listen_port: %2$s
           grpc_listen_address: localhost
           grpc_listen_port: 0
+          http_server_write_timeout: 2m
         distributor:
           receivers:
             otlp:
@@ -133,11 +134,12 @@ final class Training {
                     throw failed("the server did not start");
                 }
             }
-            // Paths that the training never takes are compiled twice in production.
             send("http", ports[1], "bulk", 250_000);
-            send("http", ports[1], "fleet", 50_000);
             send("grpc", ports[2], "bulk", 20_000);
             queries.ask();
+            // Small gzip requests take other paths. They come last, because searches would have to
+            // assemble their traces from several blocks.
+            send("http", ports[1], "fleet", 50_000);
             server.destroy();
             await(server, "the server");
         } finally {
