@@ -6,6 +6,7 @@ import static io.tempo.blockbuilder.SpanLogKit.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.core.config.Config;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -37,7 +38,7 @@ class IdlePartitionTest {
         BlockStore store = TestBuilder.store(new MemoryObjectStore());
         log.write(0, "acme", START.toEpochMilli(), value(span(1, 1, START.toEpochMilli())));
         OffsetAndMetadata committed;
-        try (BuilderSession session = session(kafka, log, store, partitionsPerInstance)) {
+        try (BuilderSession session = session(kafka, config(log, partitionsPerInstance), store)) {
             session.join();
             for (int cycle = 0; cycle < 5; cycle++) {
                 session.cycle();
@@ -53,7 +54,7 @@ class IdlePartitionTest {
         // Processes that do not live for a day keep it as well.
         for (int day = 0; day < 10; day++) {
             kafka.advance(Duration.ofHours(23));
-            try (BuilderSession session = session(kafka, log, store, partitionsPerInstance)) {
+            try (BuilderSession session = session(kafka, config(log, partitionsPerInstance), store)) {
                 session.join();
                 session.cycle();
                 session.cycle();
@@ -92,9 +93,36 @@ class IdlePartitionTest {
         assertThat(log.committed("again", 0).orElseThrow().offset()).isEqualTo(1);
     }
 
+    @Test
+    void aGroupWithAnotherNameBuildsOnlyTheNewRecords() throws Exception {
+        SimulatedKafka kafka = SimulatedKafka.stepped(START);
+        SpanLogKit log = SpanLogKit.topic(kafka, new NewTopic("renamed", 1, (short) 1), 1);
+        BlockStore store = TestBuilder.store(new MemoryObjectStore());
+        TenantId acme = new TenantId("acme");
+        TenantId later = new TenantId("later");
+        log.write(0, "acme", START.toEpochMilli(), value(span(1, 1, START.toEpochMilli())));
+        runCycles(kafka, log, store);
+        store.delete(acme, store.list(acme).live().iterator().next());
+        long now = kafka.clock().millis();
+        log.readTicks(0);
+        log.write(0, "later", now, value(span(2, 2, now)));
+
+        runCycles(kafka, TestBuilder.config(log, "another", "  partitions_per_instance: 0\n"), store);
+
+        assertThat(store.list(acme).live()).isEmpty();
+        assertThat(store.list(later).live()).hasSize(1);
+        assertThat(log.committed("another", 0).orElseThrow().offset()).isEqualTo(3);
+        assertThat(log.committed("renamed", 0).orElseThrow().offset()).isEqualTo(1);
+    }
+
     private static void runCycles(SimulatedKafka kafka, SpanLogKit log, BlockStore store)
             throws InterruptedException {
-        try (BuilderSession session = session(kafka, log, store, 0)) {
+        runCycles(kafka, config(log, 0), store);
+    }
+
+    private static void runCycles(SimulatedKafka kafka, Config config, BlockStore store)
+            throws InterruptedException {
+        try (BuilderSession session = session(kafka, config, store)) {
             session.join();
             for (int cycle = 0; cycle < 5; cycle++) {
                 session.cycle();
@@ -102,16 +130,17 @@ class IdlePartitionTest {
         }
     }
 
-    private static BuilderSession session(
-            SimulatedKafka kafka, SpanLogKit log, BlockStore store, int partitionsPerInstance)
+    private static Config config(SpanLogKit log, int partitionsPerInstance) {
+        return TestBuilder.config(
+                log,
+                "  instance_id: b-0\n  partitions_per_instance: " + partitionsPerInstance + "\n");
+    }
+
+    private static BuilderSession session(SimulatedKafka kafka, Config config, BlockStore store)
             throws InterruptedException {
         BlockBuilder builder =
                 new BlockBuilder(
-                        TestBuilder.config(
-                                log,
-                                "  instance_id: b-0\n  partitions_per_instance: "
-                                        + partitionsPerInstance
-                                        + "\n"),
+                        config,
                         store,
                         TestBuilder.NO_LIMITS,
                         kafka.clock(),

@@ -88,6 +88,11 @@ final class TestBuilder implements AutoCloseable {
      * @param more lines of the block {@code block_builder}, each indented by two and ended
      */
     static Config config(SpanLogKit log, String more) {
+        return config(log, log.topic, more);
+    }
+
+    /** As {@link #config(SpanLogKit, String)}, with a consumer group. */
+    static Config config(SpanLogKit log, String group, String more) {
         String partitions =
                 more.contains("partitions")
                         ? ""
@@ -110,7 +115,7 @@ final class TestBuilder implements AutoCloseable {
                       path: /tmp
                 block_builder:
                 """
-                                .formatted(SpanLogKit.broker().address(), log.topic, log.topic)
+                                .formatted(SpanLogKit.broker().address(), log.topic, group)
                         + cycle
                         + partitions
                         + more);

@@ -42,7 +42,7 @@ final class BlockCare {
                         name(),
                         store,
                         blocks,
-                        poller::poll,
+                        poller::pollForNewBlocks,
                         shell.tenants()::compactionPolicy,
                         recent,
                         shell.clock(),

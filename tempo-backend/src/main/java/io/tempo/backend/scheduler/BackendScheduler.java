@@ -98,7 +98,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
      *
      * @param name of this process in logs and on the status page
      * @param blocks of the store; the caller keeps polling it
-     * @param refresh polls the blocks at once
+     * @param refresh polls the blocks at once, and marks the lists of failing tenants as incomplete
      * @param policy of each tenant; not cached
      * @param recent spans that are not in stored blocks yet
      */

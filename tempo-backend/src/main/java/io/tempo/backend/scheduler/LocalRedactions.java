@@ -140,6 +140,10 @@ final class LocalRedactions {
         }
         try {
             refresh.run();
+            List<String> missing = context.blocks().known(redaction.tenant()).missing();
+            if (!missing.isEmpty()) {
+                throw new IOException(RedactionRun.describe(missing));
+            }
         } catch (IOException e) {
             return new Report(
                     report.stored(),

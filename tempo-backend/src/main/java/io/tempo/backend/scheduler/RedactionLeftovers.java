@@ -77,11 +77,14 @@ final class RedactionLeftovers {
                 deleter.delete(tenant, replaced);
                 folders.retainAll(list());
                 obstacle =
-                        "files of %d blocks still exist, such as %s/%s; remains of unfinished blocks are deleted after a day"
+                        "files of %d blocks still exist, such as %s/%s; remains of unfinished blocks %s"
                                 .formatted(
                                         folders.size(),
                                         tenant,
-                                        folders.stream().findFirst().orElse(null));
+                                        folders.stream().findFirst().orElse(null),
+                                        context.policy().apply(tenant).disabled()
+                                                ? "must be deleted by hand, since the tenant has compaction_disabled"
+                                                : "are deleted after a day");
             } catch (IOException e) {
                 obstacle = "deleting a replaced block failed: " + e.getMessage();
             }

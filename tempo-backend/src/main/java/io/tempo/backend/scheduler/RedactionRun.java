@@ -138,20 +138,25 @@ final class RedactionRun {
             return obstacle;
         }
         List<String> missing = context.blocks().known(tenant).missing();
-        if (isExamined(redaction, missing)) {
-            obstacle =
-                    redaction.hidden() == null || redaction.rewritten() == null
-                            ? hide(redaction, missing.isEmpty())
-                            : erase(redaction, own, missing.isEmpty());
-        } else {
+        boolean examined = isExamined(redaction, missing);
+        if (!missing.isEmpty()) {
+            // Other processes may know the missing blocks, and find the traces there.
+            return Optional.of(describe(missing));
+        }
+        if (context.settings().monolithic() && (examined || redaction.rewritten() != null)) {
+            deleteBlocksWithoutSuccessor();
+        }
+        if (!examined) {
             // Blocks of new spans are examined all the time; that does not change the obstacle.
             String before = redaction.rewritten() == null ? null : redaction.waitingFor();
-            obstacle = failedBlock().or(() -> Optional.ofNullable(before));
+            return failedBlock().or(() -> Optional.ofNullable(before));
         }
-        return missing.isEmpty() ? obstacle : Optional.of(describe(missing));
+        return redaction.hidden() == null || redaction.rewritten() == null
+                ? hide(redaction)
+                : erase(redaction, own);
     }
 
-    private static String describe(List<String> missing) {
+    static String describe(List<String> missing) {
         String more = missing.size() > 1 ? " (and %d more)".formatted(missing.size() - 1) : "";
         return "the block list is incomplete: " + Collections.min(missing) + more;
     }
@@ -240,12 +245,9 @@ final class RedactionRun {
                                         .formatted(f.block(), f.reason()));
     }
 
-    private Optional<String> hide(Redaction redaction, boolean listIsComplete) throws IOException {
-        boolean immediate = context.settings().monolithic() && listIsComplete;
+    private Optional<String> hide(Redaction redaction) throws IOException {
+        boolean immediate = context.settings().monolithic();
         if (redaction.rewritten() == null) {
-            if (immediate) {
-                deleteBlocksWithoutSuccessor();
-            }
             parts.refresh().run(); // writes the tenant index that other processes read
             change(r -> r.rewrittenAt(context.time().now()));
             return Optional.empty();
@@ -270,11 +272,15 @@ final class RedactionRun {
         return obstacle;
     }
 
-    /** Lookups by trace id read such blocks for a while, in case their successor is not listed. */
+    /**
+     * Lookups by trace id read such blocks for a while, in case their successor is not listed. A
+     * replaced block becomes one of them later if its successor expires or is merged.
+     */
     private void deleteBlocksWithoutSuccessor() throws IOException {
         TenantBlocks listed = context.blocks().blocks(tenant);
         List<CompactedBlock> blocks = new ArrayList<>(parts.deleter().obsolete(tenant));
         blocks.removeIf(block -> listed.isReplaced(block.meta().blockId()));
+        blocks.removeIf(block -> clean.contains(block.meta().blockId()));
         parts.deleter().delete(tenant, blocks);
     }
 
@@ -286,8 +292,7 @@ final class RedactionRun {
         }
     }
 
-    private Optional<String> erase(Redaction redaction, Report own, boolean listIsComplete)
-            throws IOException {
+    private Optional<String> erase(Redaction redaction, Report own) throws IOException {
         beginRound(redaction);
         if (leftovers == null) {
             leftovers = new RedactionLeftovers(context, parts.deleter(), tenant);
@@ -303,7 +308,7 @@ final class RedactionRun {
                 parts.others().await(redaction, Report::purged, "deleted its own copies");
         Optional<String> obstacle =
                 Optional.ofNullable(own.obstacle()).or(() -> elsewhere).or(() -> inStore);
-        if (obstacle.isEmpty() && own.purged() && listIsComplete) {
+        if (obstacle.isEmpty() && own.purged()) {
             change(r -> round.equals(r.rewritten()) ? r.asErased() : r);
         }
         return obstacle;

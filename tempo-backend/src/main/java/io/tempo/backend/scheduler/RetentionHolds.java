@@ -19,6 +19,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -159,28 +160,37 @@ final class RetentionHolds {
         String common = describe(context.policy().apply(TenantId.SINGLE_TENANT));
         Map<String, String> policies = new HashMap<>(Map.of(RetentionState.OTHER_TENANTS, common));
         List<Hold> holds = new ArrayList<>(before.holds());
+        // Under a common size limit, the policy of one tenant decides on the blocks of others.
+        Optional<String> ofAny =
+                context.settings().maxBytes() == 0
+                        ? Optional.empty()
+                        : tenants.stream().flatMap(t -> change(t).stream()).findFirst();
         for (RetentionPlan.Tenant tenant : tenants) {
             String policy = describe(tenant.policy());
             if (!policy.equals(common)) {
                 policies.put(tenant.id().value(), policy);
             }
-            String last = before.policy(tenant.id());
-            boolean changed = !policy.equals(last);
+            Optional<String> change = change(tenant).or(() -> ofAny);
+            boolean changed = change.isPresent();
             if (!(changed || gap) || context.settings().bulkDeleteDelay().isZero()) {
                 continue;
+            }
+            // No policy is recorded after an upgrade, which can change what a configuration means.
+            boolean first = before.policy(tenant.id()) == null;
+            if (first) {
+                holds.addAll(lostHolds(tenant));
             }
             Instant trusted = changed ? Instant.EPOCH : before.lastPass();
             List<BlockMeta> affected =
                     affected(tenant, plan, trusted, clockIsSteady ? now : trusted);
-            if (RetentionPlan.bytes(affected) > MUCH * RetentionPlan.bytes(tenant.live())
-                    || isIncomplete(tenant.id())) {
+            double much = first ? 0 : MUCH * RetentionPlan.bytes(tenant.live());
+            if (RetentionPlan.bytes(affected) > much || isIncomplete(tenant.id())) {
                 Cause cause = changed ? Cause.POLICY : Cause.CLOCK;
                 String detail =
-                        changed
-                                ? "the policy changed from [%s] to [%s]"
-                                        .formatted(last == null ? "none recorded" : last, policy)
-                                : "the clock shows %s, and retention last ran at %s"
-                                        .formatted(seconds(now), seconds(trusted));
+                        change.orElseGet(
+                                () ->
+                                        "the clock shows %s, and retention last ran at %s"
+                                                .formatted(seconds(now), seconds(trusted)));
                 holds.add(
                         new Hold(
                                 UUID.randomUUID(),
@@ -199,6 +209,38 @@ final class RetentionHolds {
         if (recorded) {
             recordedAt = context.time().nanos();
         }
+    }
+
+    /** Describes how a tenant's policy differs from that of the last pass; empty if it does not. */
+    private Optional<String> change(RetentionPlan.Tenant tenant) {
+        String last = state().policy(tenant.id());
+        String policy = describe(tenant.policy());
+        return policy.equals(last)
+                ? Optional.empty()
+                : Optional.of(
+                        "the policy of tenant %s changed from [%s] to [%s]"
+                                .formatted(
+                                        tenant.id(),
+                                        last == null ? "none recorded" : last,
+                                        policy));
+    }
+
+    /** Restarts the holds that expired blocks name, after the scheduler's state was deleted. */
+    private List<Hold> lostHolds(RetentionPlan.Tenant tenant) {
+        return tenant.expired().stream()
+                .map(block -> block.expiry().hold())
+                .filter(id -> id != null && !state().isHeld(id))
+                .distinct()
+                .map(
+                        id ->
+                                new Hold(
+                                        id,
+                                        tenant.id(),
+                                        Cause.POLICY,
+                                        "the record of an earlier delay was lost",
+                                        Instant.EPOCH,
+                                        Duration.ZERO))
+                .toList();
     }
 
     private static Instant seconds(Instant time) {

@@ -201,7 +201,9 @@ class RedactionTest {
         Redaction count = submit(server, ids(3), true);
         runForHours(server);
 
-        assertThat(now(server, redaction).state()).isEqualTo(State.DELETING);
+        assertThat(now(server, redaction).state())
+                .as("a process that has read the meta earlier still finds the trace")
+                .isEqualTo(State.REWRITING);
         assertThat(now(server, redaction).waitingFor()).contains(meta);
         assertThat(now(server, count).warning()).contains(meta);
 
@@ -211,6 +213,70 @@ class RedactionTest {
 
         assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
         assertThat(simulation.spans()).containsExactly(1L, 31L);
+    }
+
+    private void failListings() {
+        simulation.objects.failWhen(
+                (operation, key) -> {
+                    if (operation.equals("list") && key.equals("tenant/")) {
+                        throw new IOException("no answer for " + key);
+                    }
+                });
+    }
+
+    /** A poll tolerates the failure of one tenant among several. */
+    @Test
+    void aQueryIsRepeatedIfTheListingOfItsTenantFailed() throws IOException {
+        simulation.block(new TenantId("other"), simulation.clock.instant(), 1);
+        Simulation.Server server = ready();
+        simulation.block(1, 11);
+        Redaction redaction = submit(server, query("{ span:id = \"000000000000000b\" }"), false);
+
+        failListings();
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.REWRITING);
+
+        simulation.objects.heal();
+        runForHours(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+        assertThat(simulation.spans()).containsExactly(1L);
+    }
+
+    @Test
+    void aProcessWhoseListingFailedHasNotRefreshedItsList() throws IOException {
+        simulation.block(new TenantId("other"), simulation.clock.instant(), 1);
+        simulation.block(1, 11);
+        Simulation.Server first = ready();
+        Simulation.Server second = simulation.new Server("second");
+        second.poller.poll();
+        Redaction redaction = submit(first, ids(2), false);
+        second.turn();
+        run(first);
+
+        failListings();
+        second.turn();
+        simulation.objects.heal();
+        run(first);
+        assertThat(now(first, redaction).state()).isEqualTo(State.REWRITING);
+
+        second.turn();
+        run(first);
+        assertThat(now(first, redaction).state()).isEqualTo(State.DELETING);
+    }
+
+    @Test
+    void remainsInATenantWithoutCompactionAreLeftToTheOperator() throws IOException {
+        simulation.policies.put(
+                TENANT, new CompactionPolicy(true, Duration.ZERO, Simulation.KEEP.retention()));
+        UUID unfinished = simulation.block(11).blockId();
+        simulation.objects.delete(BlockStore.key(TENANT, unfinished, BlockStore.META));
+        Simulation.Server server = ready();
+
+        Redaction redaction = submit(server, ids(2), false);
+        runForHours(server);
+
+        assertThat(now(server, redaction).waitingFor())
+                .contains(unfinished.toString(), "compaction_disabled");
     }
 
     @Test
@@ -272,6 +338,25 @@ class RedactionTest {
 
         assertThat(now(server, redaction).hidden()).isNotNull();
         assertThat(server.list.blocks(TENANT).isEmpty()).isTrue();
+    }
+
+    /** A merge of old blocks does not pass on which blocks its inputs have replaced. */
+    @Test
+    void aReplacedBlockIsNotKeptForLookupsWhenItsSuccessorIsMerged() throws IOException {
+        Instant old = simulation.clock.instant().minus(Duration.ofDays(30));
+        UUID redacted = simulation.block(old, 1, 11).blockId();
+        Simulation.Server server = ready();
+        Redaction redaction = submit(server, ids(2), false);
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DELETING);
+
+        simulation.block(old, 21);
+        simulation.pass(Duration.ofMinutes(5));
+        run(server);
+
+        assertThat(simulation.live()).hasSize(1);
+        assertThat(server.list.blocks(TENANT).isReplaced(redacted)).isFalse();
+        assertThat(server.list.blocks(TENANT).ids()).doesNotContain(redacted);
     }
 
     /** The recent data of a process. */

@@ -10,6 +10,7 @@ import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.FaultyObjectStore;
@@ -96,7 +97,7 @@ class RetentionMistakesTest {
         assertThat(held("blocks", "policy")).isEqualTo(2);
         assertThat(held("remaining_seconds", "policy")).isEqualTo(2 * 3600);
         assertThat(server.scheduler.status())
-                .contains("delayed", "the policy changed from [block_retention 2160h0m0s]");
+                .contains("delayed", "tenant changed from [block_retention 2160h0m0s]");
 
         restart(RIGHT);
 
@@ -153,6 +154,60 @@ class RetentionMistakesTest {
         run(5);
 
         assertThat(dataFiles()).isEqualTo(3);
+    }
+
+    @Test
+    void aMistakeInOneTenantDelaysTheDeletionsThatItCausesInOthers() throws IOException {
+        world = new Simulation("backend_worker: {compaction: {max_bytes: 400KB}}");
+        TenantId archive = new TenantId("archive");
+        CompactionPolicy untouched = new CompactionPolicy(true, Duration.ZERO, RIGHT.retention());
+        world.policies.put(archive, untouched);
+        world.block(archive, world.clock.instant().minus(HOUR.multipliedBy(3)), 1);
+        world.block(archive, world.clock.instant(), 11);
+        storeBlocks();
+
+        world.policies.remove(archive);
+        restart(RIGHT);
+        run(5);
+        assertThat(world.spans()).containsExactly(21L);
+
+        world.policies.put(archive, untouched);
+        restart(RIGHT);
+        assertThat(world.spans()).containsExactly(1L, 2L, 11L, 21L);
+    }
+
+    /** An upgrade can change the meaning of a configuration, and no policy is recorded yet. */
+    @Test
+    void theFirstPassDelaysEvenASmallDeletion() throws IOException {
+        long bytes = 0;
+        for (int day = 1; day <= 12; day++) {
+            Instant end = world.clock.instant().minus(DAY.multipliedBy(day));
+            bytes += RetentionPlan.bytes(world.block(end, day));
+        }
+        restart(
+                Simulation.keep(
+                        new RetentionPolicy(Duration.ZERO, "key", List.of(), bytes - 1, false)));
+        run(5);
+        assertThat(world.spans()).hasSize(11);
+
+        restart(RIGHT);
+        assertThat(world.spans()).hasSize(12);
+    }
+
+    @Test
+    void losingTheSchedulersStateDoesNotEndTheDelay() throws IOException {
+        storeBlocks();
+        restart(TYPO);
+        run(2);
+        server.scheduler.close();
+        server = null;
+        world.objects.delete(BackendScheduler.STATE);
+        restart(TYPO);
+        run(5);
+        assertThat(held("blocks", "policy")).isEqualTo(2);
+
+        restart(RIGHT);
+        assertThat(world.spans()).containsExactly(1L, 2L, 11L, 21L);
     }
 
     @Test

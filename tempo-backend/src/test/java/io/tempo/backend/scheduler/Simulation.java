@@ -116,7 +116,7 @@ final class Simulation {
                                     () -> disk.room(),
                                     name),
                             name,
-                            poller::poll);
+                            poller::pollForNewBlocks);
         }
 
         /** Runs its periodic tasks once. */
