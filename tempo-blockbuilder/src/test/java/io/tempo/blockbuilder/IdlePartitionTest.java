@@ -54,7 +54,8 @@ class IdlePartitionTest {
         // Processes that do not live for a day keep it as well.
         for (int day = 0; day < 10; day++) {
             kafka.advance(Duration.ofHours(23));
-            try (BuilderSession session = session(kafka, config(log, partitionsPerInstance), store)) {
+            try (BuilderSession session =
+                    session(kafka, config(log, partitionsPerInstance), store)) {
                 session.join();
                 session.cycle();
                 session.cycle();
@@ -107,7 +108,8 @@ class IdlePartitionTest {
         log.readTicks(0);
         log.write(0, "later", now, value(span(2, 2, now)));
 
-        runCycles(kafka, TestBuilder.config(log, "another", "  partitions_per_instance: 0\n"), store);
+        runCycles(
+                kafka, TestBuilder.config(log, "another", "  partitions_per_instance: 0\n"), store);
 
         assertThat(store.list(acme).live()).isEmpty();
         assertThat(store.list(later).live()).hasSize(1);

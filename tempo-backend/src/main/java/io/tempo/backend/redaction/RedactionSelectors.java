@@ -55,8 +55,8 @@ public final class RedactionSelectors {
         }
     }
 
-    /** Deletes the selector of a redaction, if it exists. */
+    /** Deletes the selector of a redaction, if it exists, and its version in a versioned bucket. */
     public void delete(Redaction redaction) throws IOException {
-        objects.delete(key(redaction));
+        objects.purge(key(redaction));
     }
 }

@@ -83,7 +83,8 @@ final class RedactionLeftovers {
                                         tenant,
                                         folders.stream().findFirst().orElse(null),
                                         context.policy().apply(tenant).disabled()
-                                                ? "must be deleted by hand, since the tenant has compaction_disabled"
+                                                ? "must be deleted by hand, since the tenant has"
+                                                      + " compaction_disabled"
                                                 : "are deleted after a day");
             } catch (IOException e) {
                 obstacle = "deleting a replaced block failed: " + e.getMessage();

@@ -106,6 +106,14 @@ public interface ObjectStore extends AutoCloseable {
     void delete(String key) throws IOException;
 
     /**
+     * As {@link #delete}, but leaves no noncurrent version in a versioned bucket, where the store
+     * supports and permits that. For objects that were written once.
+     */
+    default void purge(String key) throws IOException {
+        delete(key);
+    }
+
+    /**
      * Moves an object to another key, replacing what is there. Its time is that of the move. Where
      * the store cannot do both at once it copies first, so that for a moment both exist.
      */

@@ -163,6 +163,14 @@ public abstract class ObjectStoreContract {
     }
 
     @Test
+    void purges() throws IOException {
+        store.put("t/b/query", bytes("{}"));
+        store.purge("t/b/query");
+        store.purge("t/b/query");
+        assertThat(store.list("")).isEmpty();
+    }
+
+    @Test
     void deletes() throws IOException {
         store.put("t/b/meta.json", bytes("{}"));
         store.delete("t/b/meta.json");

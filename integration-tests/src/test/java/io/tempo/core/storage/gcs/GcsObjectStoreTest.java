@@ -60,6 +60,17 @@ class GcsObjectStoreTest extends BucketStoreContract {
     }
 
     @Test
+    void purgingNamesTheGeneration() throws IOException {
+        useProxy(PATIENCE, "");
+        String generation = store.putIfAbsent("query", new byte[1]);
+        store.purge("query");
+        assertThat(faults.requests())
+                .filteredOn(request -> request.method().equals("DELETE"))
+                .singleElement()
+                .matches(request -> request.path().endsWith("?generation=" + generation));
+    }
+
+    @Test
     void objectsHaveTheConfiguredProperties() throws IOException {
         useProxy(PATIENCE, "object_cache_control: no-cache, object_metadata: {team: a}");
         store.put("small", new byte[1]);

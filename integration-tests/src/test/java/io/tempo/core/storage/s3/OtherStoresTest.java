@@ -38,6 +38,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Servers whose requirements differ from Amazon's defaults. */
@@ -127,6 +128,41 @@ class OtherStoresTest {
         assertThatThrownBy(() -> TestBucket.open(server.port(), bucket))
                 .hasMessageContaining("AuthorizationHeaderMalformed");
         assertThat(server.requests()).hasSize(2);
+    }
+
+    // ---- versioned buckets ----
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void purgingDeletesTheVersionsOrElseTheObject(boolean permitted) throws IOException {
+        try (S3ObjectStore store = TestBucket.open(server.port(), bucket)) {
+            // The write was retried, so there are two versions.
+            List<String> versions = new CopyOnWriteArrayList<>(List.of("v2", "v1"));
+            List<String> deletions = new CopyOnWriteArrayList<>();
+            server.refuse(
+                    request -> {
+                        if (request.method().equals("HEAD")) {
+                            return Optional.of(
+                                    versions.isEmpty()
+                                            ? new Refusal("404 Not Found", "", "")
+                                            : new Refusal(
+                                                    "200 OK",
+                                                    "x-amz-version-id: " + versions.getFirst(),
+                                                    ""));
+                        }
+                        deletions.add(request.path().replaceFirst(".*/t/", ""));
+                        if (!permitted && request.path().contains("versionId")) {
+                            return Optional.of(Refusal.error("403 Forbidden", "AccessDenied", ""));
+                        }
+                        versions.removeFirst();
+                        return Optional.of(new Refusal("204 No Content", "", ""));
+                    });
+
+            store.purge("t/x");
+
+            assertThat(deletions)
+                    .containsExactly("x?versionId=v2", permitted ? "x?versionId=v1" : "x");
+        }
     }
 
     // ---- permissions ----

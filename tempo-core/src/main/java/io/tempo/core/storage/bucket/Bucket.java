@@ -115,6 +115,15 @@ public interface Bucket extends AutoCloseable {
 
     void delete(String name) throws BucketException;
 
+    /**
+     * Permanently deletes the current version of an object. An earlier one may become current.
+     *
+     * @return false if nothing was deleted because the store does not name versions
+     */
+    default boolean deleteCurrentVersion(String name) throws BucketException {
+        return false;
+    }
+
     @Override
     void close();
 }

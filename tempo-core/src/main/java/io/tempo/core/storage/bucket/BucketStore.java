@@ -10,6 +10,9 @@ import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.PreconditionFailedException;
 import io.tempo.core.storage.VersionedObject;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -26,6 +29,8 @@ import java.util.stream.IntStream;
  * threads they occupy no platform thread.
  */
 public abstract class BucketStore implements ObjectStore {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BucketStore.class);
 
     private final Bucket bucket;
     private final BucketSettings settings;
@@ -180,6 +185,41 @@ public abstract class BucketStore implements ObjectStore {
             client.write("delete", ObjectKeys.check(key), Bucket.READ_LIMIT, Bucket::delete);
         } catch (NoSuchObjectException e) {
             // Never written, or deleted by an attempt whose response was lost.
+        }
+    }
+
+    @Override
+    public final void purge(String key) throws IOException {
+        ObjectKeys.check(key);
+        try {
+            // Each attempt of the one write may have left a version.
+            for (int version = 0; version <= settings.attempts(); version++) {
+                if (!client.read("delete", key, BucketStore::deleteVersionIfPermitted)) {
+                    break;
+                }
+            }
+        } catch (NoSuchObjectException gone) {
+            return;
+        }
+        delete(key);
+    }
+
+    private static boolean deleteVersionIfPermitted(Bucket bucket, String name)
+            throws BucketException {
+        try {
+            return bucket.deleteCurrentVersion(name);
+        } catch (BucketException e) {
+            if (e.kind() == BucketException.Kind.TRANSIENT
+                    || e.kind() == BucketException.Kind.MISSING) {
+                throw e;
+            }
+            LOG.warn(
+                    "cannot delete the version of {}{}; it stays until a life-cycle rule expires"
+                            + " it: {}",
+                    bucket.url(),
+                    name,
+                    e.getMessage());
+            return false;
         }
     }
 

@@ -203,6 +203,13 @@ final class GcsBucket implements Bucket {
     }
 
     @Override
+    public boolean deleteCurrentVersion(String name) throws BucketException {
+        long generation = Long.parseLong(head(name).version());
+        send(() -> client.objects().delete(bucket, name).setGeneration(generation).execute());
+        return true;
+    }
+
+    @Override
     public void close() {
         try {
             client.getRequestFactory().getTransport().shutdown();

@@ -157,18 +157,22 @@ final class S3Bucket implements Bucket {
 
     @Override
     public Head head(String name) throws BucketException {
+        HeadObjectResponse head = headObject(name);
+        return new Head(
+                head.contentLength(),
+                head.lastModified(),
+                head.eTag(),
+                head.metadata().get(UPLOAD_MARK));
+    }
+
+    private HeadObjectResponse headObject(String name) throws BucketException {
         HeadObjectRequest request =
                 HeadObjectRequest.builder()
                         .bucket(bucket)
                         .key(name)
                         .overrideConfiguration(reading)
                         .build();
-        HeadObjectResponse head = send(() -> client.headObject(request));
-        return new Head(
-                head.contentLength(),
-                head.lastModified(),
-                head.eTag(),
-                head.metadata().get(UPLOAD_MARK));
+        return send(() -> client.headObject(request));
     }
 
     @Override
@@ -273,6 +277,16 @@ final class S3Bucket implements Bucket {
     @Override
     public void delete(String name) throws BucketException {
         delete(name, null);
+    }
+
+    @Override
+    public boolean deleteCurrentVersion(String name) throws BucketException {
+        String version = headObject(name).versionId();
+        if (StringUtils.isEmpty(version)) {
+            return false;
+        }
+        delete(name, version);
+        return true;
     }
 
     /** Deletes one version of an object for good, or the object if {@code versionId} is null. */
