@@ -5,9 +5,13 @@ import io.tempo.core.model.GoDuration;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Writes values as YAML. Secrets are masked. */
 public final class Rendering {
+
+    /** The user and password of a URL. Some services take their key as the user. */
+    private static final Pattern URL_USER = Pattern.compile("^(\\s*\\w+://)[^/]*@");
 
     private Rendering() {}
 
@@ -159,7 +163,9 @@ public final class Rendering {
                     when (type == ValueType.SECRET || type == ValueType.SECRETMAP)
                             && !s.isEmpty() ->
                     Secret.MASK;
-            case String s -> quoted(s);
+            // Keys that are not supported may hold credentials, such as azuread and kerberos.
+            case String s when type == ValueType.ANY && !s.isEmpty() -> Secret.MASK;
+            case String s -> quoted(URL_USER.matcher(s).replaceFirst("$1" + Secret.MASK + "@"));
             default -> value.toString();
         };
     }

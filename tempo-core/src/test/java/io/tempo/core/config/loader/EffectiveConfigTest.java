@@ -70,6 +70,25 @@ class EffectiveConfigTest {
     }
 
     @Test
+    void credentialsInUrlsAndInUnsupportedKeysAreNotShown() {
+        EffectiveConfig config =
+                Documents.load(
+                                """
+                                metrics_generator:
+                                  storage:
+                                    remote_write:
+                                      - url: https://ada:hunter2@mimir/push
+                                        http_headers: {X-Key: {secrets: [hunter2]}}
+                                """)
+                        .effective();
+        for (String mode : List.of("", "diff")) {
+            assertThat(config.yaml(mode))
+                    .doesNotContain("hunter2")
+                    .contains("https://<secret>@mimir/push");
+        }
+    }
+
+    @Test
     void theDifferenceIsWhatWasWritten() {
         String diff =
                 Documents.load(
