@@ -144,6 +144,27 @@ final class VerifyTest {
         assertThat(run("-config.file=" + file, "-config.verify")).isEqualTo(start);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"jaeger: {protocols: {thrift_compact: {}}}", "kafka: {}"})
+    void receiversThatCannotCheckTokensNeedATenant(String receiver) throws IOException {
+        Files.writeString(folder.resolve("tokens.yaml"), "tokens: []");
+        String yaml = "distributor: {receivers: {%s}}\nauth: {tokens_file: FOLDER/tokens.yaml}";
+        Outcome verified = run("-config.file=" + file("all", yaml.formatted(receiver)), "-config.verify");
+        assertThat(verified.status()).isEqualTo(1);
+        assertThat(verified.errors()).singleElement().asString().contains(".tenant is required");
+    }
+
+    @Test
+    void tokensOfNamedTenantsNeedMultitenancy() throws IOException {
+        Files.writeString(
+                folder.resolve("tokens.yaml"),
+                "tokens: [{name: a, sha256: %s, tenants: [shop], roles: [write]}]".formatted("a".repeat(64)));
+        Path file = file("all", "auth: {tokens_file: FOLDER/tokens.yaml}");
+        Outcome verified = run("-config.file=" + file, "-config.verify");
+        assertThat(verified.errors()).singleElement().asString().contains("tokens.yaml:1:10", "multitenancy_enabled");
+        assertThat(run("-config.file=" + file)).isEqualTo(verified);
+    }
+
     @Test
     void processorsThatThereAreNotAreNamed() throws IOException {
         Path file =

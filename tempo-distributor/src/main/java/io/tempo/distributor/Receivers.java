@@ -19,6 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -44,6 +45,7 @@ public final class Receivers implements AutoCloseable {
     private final List<AutoCloseable> others = new ArrayList<>();
 
     private final Map<String, Integer> ports = new HashMap<>();
+    private final List<InetSocketAddress> udpAddresses = new ArrayList<>();
 
     private final Distributor distributor;
     private final Gate gate;
@@ -64,16 +66,20 @@ public final class Receivers implements AutoCloseable {
     /**
      * Finds what would keep receivers from starting, without listening or connecting.
      *
+     * @param requiresTokens whether clients need a token
      * @param problems gets at most one for each receiver; it names the key
      */
-    public static void check(ReceiversConfig config, Consumer<String> problems) {
+    public static void check(ReceiversConfig config, boolean requiresTokens, Consumer<String> problems) {
         for (ReceiverSpec receiver : ReceiverSpec.all(config)) {
             try {
                 switch (receiver) {
                     case ReceiverSpec.Http http -> ReceiverServers.tls(http, http.server().tls());
                     case ReceiverSpec.Grpc grpc -> ReceiverServers.tls(grpc, grpc.server().tls());
-                    case ReceiverSpec.Kafka kafka -> KafkaReceiver.settings(kafka.consumer());
-                    case ReceiverSpec.Udp _ -> {}
+                    case ReceiverSpec.Kafka kafka -> {
+                        checkTenant(kafka, kafka.consumer().tenant(), requiresTokens);
+                        KafkaReceiver.settings(kafka.consumer());
+                    }
+                    case ReceiverSpec.Udp udp -> checkTenant(udp, udp.socket().tenant(), requiresTokens);
                 }
             } catch (IOException | IllegalArgumentException e) {
                 problems.accept(e.getMessage());
@@ -140,7 +146,8 @@ public final class Receivers implements AutoCloseable {
             Inlet inlet = new Inlet(distributor, udp, udp.transport(), udp.wire());
             UdpReceiver receiver = new UdpReceiver(udp.socket(), tenant.get(), inlet, budget);
             others.add(receiver);
-            ports.put(udp.name(), receiver.port());
+            ports.put(udp.name(), receiver.address().getPort());
+            udpAddresses.add(receiver.address());
         }
     }
 
@@ -157,16 +164,25 @@ public final class Receivers implements AutoCloseable {
      * one and has none: the configuration has warned of that, and the receiver stays off.
      */
     private Optional<TenantId> tenant(ReceiverSpec receiver, String configured, boolean multitenancy) throws IOException {
-        if (configured.isEmpty() && gate.requiresTokens()) {
+        checkTenant(receiver, configured, gate.requiresTokens());
+        if (!multitenancy) {
+            return Optional.of(TenantId.SINGLE_TENANT);
+        }
+        return configured.isEmpty() ? Optional.empty() : Optional.of(TenantId.parse(configured));
+    }
+
+    private static void checkTenant(ReceiverSpec receiver, String configured, boolean requiresTokens) throws IOException {
+        if (configured.isEmpty() && requiresTokens) {
             throw new IOException(
                     receiver.key()
                             + ".tenant is required: this receiver cannot check tokens, so it must"
                             + " be given the tenant that all its senders write to");
         }
-        if (!multitenancy) {
-            return Optional.of(TenantId.SINGLE_TENANT);
-        }
-        return configured.isEmpty() ? Optional.empty() : Optional.of(TenantId.parse(configured));
+    }
+
+    /** The addresses that UDP receivers listen at. */
+    public List<InetSocketAddress> udpAddresses() {
+        return List.copyOf(udpAddresses);
     }
 
     /**

@@ -62,7 +62,7 @@ final class UdpReceiver implements AutoCloseable {
                         TimeUnit.SECONDS,
                         new LinkedBlockingQueue<>(config.queueSize()),
                         Thread.ofVirtual().name("udp-worker-", 0).factory());
-        reader = Thread.ofPlatform().name("udp-" + port()).daemon().start(this::read);
+        reader = Thread.ofPlatform().name("udp-" + address().getPort()).daemon().start(this::read);
     }
 
     private static DatagramChannel bind(ReceiversConfig.Udp config) throws IOException {
@@ -83,8 +83,8 @@ final class UdpReceiver implements AutoCloseable {
         }
     }
 
-    int port() throws IOException {
-        return ((InetSocketAddress) channel.getLocalAddress()).getPort();
+    InetSocketAddress address() throws IOException {
+        return (InetSocketAddress) channel.getLocalAddress();
     }
 
     private void read() {

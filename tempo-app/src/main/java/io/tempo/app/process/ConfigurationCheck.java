@@ -3,6 +3,7 @@ package io.tempo.app.process;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.backend.remote.SchedulerClient;
 import io.tempo.blockbuilder.BlockBuilder;
+import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.config.OverridesConfig;
@@ -160,7 +161,9 @@ final class ConfigurationCheck {
 
     private void receivers() {
         Receivers.check(
-                config.distributor().receivers(), problem -> problems.add(loaded.problem(problem)));
+                config.distributor().receivers(),
+                config.auth().filter(AuthConfig::requiresTokens).isPresent(),
+                problem -> problems.add(loaded.problem(problem)));
         attempt(() -> Forwarders.check(config.distributor().forwarders()));
     }
 

@@ -110,6 +110,7 @@ final class Intake {
         receivers = new Receivers(distributor, shell.gate(), new MemoryBudget(memory - forwarded));
         shell.intake("distributor", receivers)
                 .start(config.receivers(), shell.config().multitenancyEnabled());
+        Security.warnIfUdpExposed(receivers.udpAddresses());
     }
 
     /** Of OTLP/HTTP; 0 if that is not configured. */

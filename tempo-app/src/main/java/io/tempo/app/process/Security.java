@@ -98,12 +98,10 @@ final class Security implements AutoCloseable {
     /** Warns if a listener that needs no token can be reached from other machines. */
     static void warnIfExposed(Gate gate) {
         List<Integer> ports =
-                gate.servers().stream()
-                        .flatMap(server -> server.activePorts().keySet().stream())
-                        .filter(address -> !address.getAddress().isLoopbackAddress())
-                        .map(InetSocketAddress::getPort)
-                        .distinct()
-                        .toList();
+                exposedPorts(
+                        gate.servers().stream()
+                                .flatMap(server -> server.activePorts().keySet().stream())
+                                .toList());
         if (!gate.requiresTokens() && !ports.isEmpty()) {
             log.warn(
                     "ports {} are open beyond localhost without authentication: anyone who can"
@@ -112,6 +110,25 @@ final class Security implements AutoCloseable {
                             + " certificates protect these ports (see docs/security.md)",
                     ports);
         }
+    }
+
+    /** Likewise for UDP receivers, which are open with and without tokens. */
+    static void warnIfUdpExposed(List<InetSocketAddress> addresses) {
+        List<Integer> ports = exposedPorts(addresses);
+        if (!ports.isEmpty()) {
+            log.warn(
+                    "UDP ports {} are open beyond localhost and cannot check tokens: anyone who can"
+                            + " reach them can store spans (see docs/security.md)",
+                    ports);
+        }
+    }
+
+    private static List<Integer> exposedPorts(List<InetSocketAddress> addresses) {
+        return addresses.stream()
+                .filter(address -> !address.getAddress().isLoopbackAddress())
+                .map(InetSocketAddress::getPort)
+                .distinct()
+                .toList();
     }
 
     /**

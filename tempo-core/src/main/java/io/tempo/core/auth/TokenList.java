@@ -72,9 +72,10 @@ public record TokenList(Map<String, Token> byHash) {
      * Parses a file.
      *
      * @param source its name in messages
+     * @param multitenancy if false, a token that lacks the only tenant is a mistake
      * @throws ConfigException with the line and column of the first mistake
      */
-    public static TokenList parse(String source, String text) {
+    public static TokenList parse(String source, String text, boolean multitenancy) {
         YamlNode root = YamlDocument.parseAny(source, text);
         // An empty file is an error: it is what a reader sees while the file is being rewritten.
         if (!(root instanceof YamlNode.Mapping file)
@@ -85,6 +86,14 @@ public record TokenList(Map<String, Token> byHash) {
         Map<String, Token> tokens = new HashMap<>();
         for (YamlNode entry : items(file.get("tokens"))) {
             Token token = token(entry);
+            if (!multitenancy && !token.identity().has(TenantId.SINGLE_TENANT)) {
+                throw wrong(
+                        entry.position(),
+                        "tenants",
+                        "this token is valid for no data, because all data belongs to the tenant"
+                                + " single-tenant. Set multitenancy_enabled: true to keep tenants"
+                                + " apart, or give the token tenants: [single-tenant]");
+            }
             if (tokens.put(token.sha256(), token) != null) {
                 throw wrong(entry.position(), "sha256", "an earlier token has the same hash");
             }

@@ -2,7 +2,6 @@ package io.tempo.core.auth;
 
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.schema.ConfigException;
-import io.tempo.core.model.TenantId;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,17 +65,8 @@ final class TokensFile {
         if (current.equals(text)) {
             return false;
         }
-        tokens = TokenList.parse(path, current);
+        tokens = TokenList.parse(path, current, multitenancy);
         text = current;
-        for (TokenList.Token token : tokens.byHash().values()) {
-            if (!multitenancy && !token.identity().has(TenantId.SINGLE_TENANT)) {
-                log.warn(
-                        "token {} is valid for no data: set multitenancy_enabled, or give it the"
-                                + " tenant {}",
-                        token.identity().name(),
-                        TenantId.SINGLE_TENANT);
-            }
-        }
         return true;
     }
 }

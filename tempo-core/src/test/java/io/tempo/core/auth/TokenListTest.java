@@ -11,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Random;
 import java.util.Set;
 
@@ -34,7 +35,7 @@ class TokenListTest {
 
     @Test
     void aPrintedTokenIsReadBackAlsoFromAWindowsFile() {
-        TokenList list = TokenList.parse("f", "\uFEFFtokens:\r\n  - " + TOKEN.toYaml() + "\r\n");
+        TokenList list = TokenList.parse("f", "\uFEFFtokens:\r\n  - " + TOKEN.toYaml() + "\r\n", true);
         assertThat(list.byHash().values()).containsExactly(TOKEN);
     }
 
@@ -43,13 +44,23 @@ class TokenListTest {
         String entry =
                 "{name: a, sha256: %s, tenants: a, roles: read, expires: 2030-01-31}"
                         .formatted(HASH);
-        TokenList list = TokenList.parse("f", "tokens: [" + entry + "]");
+        TokenList list = TokenList.parse("f", "tokens: [" + entry + "]", true);
         assertThat(list.byHash().get(HASH).expires()).isEqualTo(TOKEN.expires());
     }
 
     @Test
+    void withoutMultitenancyATokenOfAnotherTenantIsAMistake() {
+        String text = "tokens:\n  - {name: a, sha256: " + HASH + ", tenants: [%s], roles: read}";
+        assertThatThrownBy(() -> TokenList.parse("f", text.formatted("shop"), false))
+                .hasMessageContainingAll("f:2:5", "multitenancy_enabled", "single-tenant");
+        for (String tenants : List.of("single-tenant", "shop, single-tenant", "'*'")) {
+            assertThat(TokenList.parse("f", text.formatted(tenants), false).byHash()).hasSize(1);
+        }
+    }
+
+    @Test
     void removingTheLastEntryRevokesIt() {
-        assertThat(TokenList.parse("f", "tokens:\n").byHash()).isEmpty();
+        assertThat(TokenList.parse("f", "tokens:\n", true).byHash()).isEmpty();
     }
 
     @ParameterizedTest
@@ -69,7 +80,7 @@ class TokenListTest {
                     tokens: [&a {name: a, sha256: HASH, tenants: a, roles: read}, *a] | the same hash
                     """)
     void mistakesAreLocatedWithoutQuotingValues(String text, String message) {
-        assertThatThrownBy(() -> TokenList.parse("f", text.replace("HASH", HASH)))
+        assertThatThrownBy(() -> TokenList.parse("f", text.replace("HASH", HASH), true))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(message)
                 .hasMessageNotContaining("pasted");
@@ -86,7 +97,7 @@ class TokenListTest {
                     random.nextInt(text.length()), damage.charAt(random.nextInt(damage.length())));
             text.setLength(i % 4 == 0 ? random.nextInt(text.length()) : text.length());
             try {
-                assertThat(TokenList.parse("f", text.toString()).byHash()).hasSizeLessThan(2);
+                assertThat(TokenList.parse("f", text.toString(), true).byHash()).hasSizeLessThan(2);
             } catch (ConfigException e) {
                 assertThat(e).hasMessageStartingWith("f:");
             }

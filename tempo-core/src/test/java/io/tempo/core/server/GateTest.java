@@ -79,8 +79,8 @@ class GateTest {
                 config.auth()
                         .map(
                                 a ->
-                                        Authenticator.start(
-                                                a, config.multitenancyEnabled(), Clock.systemUTC()))
+                                        // As an issuer may, the file names any tenants.
+                                        Authenticator.start(a, true, Clock.systemUTC()))
                         .orElse(null);
         Gate gate =
                 new Gate(
