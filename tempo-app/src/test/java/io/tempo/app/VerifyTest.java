@@ -148,8 +148,11 @@ final class VerifyTest {
     @ValueSource(strings = {"jaeger: {protocols: {thrift_compact: {}}}", "kafka: {}"})
     void receiversThatCannotCheckTokensNeedATenant(String receiver) throws IOException {
         Files.writeString(folder.resolve("tokens.yaml"), "tokens: []");
-        String yaml = "distributor: {receivers: {%s}}\nauth: {tokens_file: FOLDER/tokens.yaml}";
-        Outcome verified = run("-config.file=" + file("all", yaml.formatted(receiver)), "-config.verify");
+        String yaml =
+                "auth: {tokens_file: FOLDER/tokens.yaml}\ndistributor: {receivers: {"
+                        + receiver
+                        + "}}";
+        Outcome verified = run("-config.file=" + file("all", yaml), "-config.verify");
         assertThat(verified.status()).isEqualTo(1);
         assertThat(verified.errors()).singleElement().asString().contains(".tenant is required");
     }
@@ -158,10 +161,14 @@ final class VerifyTest {
     void tokensOfNamedTenantsNeedMultitenancy() throws IOException {
         Files.writeString(
                 folder.resolve("tokens.yaml"),
-                "tokens: [{name: a, sha256: %s, tenants: [shop], roles: [write]}]".formatted("a".repeat(64)));
+                "tokens: [{name: a, sha256: %s, tenants: [shop], roles: [write]}]"
+                        .formatted("a".repeat(64)));
         Path file = file("all", "auth: {tokens_file: FOLDER/tokens.yaml}");
         Outcome verified = run("-config.file=" + file, "-config.verify");
-        assertThat(verified.errors()).singleElement().asString().contains("tokens.yaml:1:10", "multitenancy_enabled");
+        assertThat(verified.errors())
+                .singleElement()
+                .asString()
+                .contains("tokens.yaml:1:10", "multitenancy_enabled");
         assertThat(run("-config.file=" + file)).isEqualTo(verified);
     }
 

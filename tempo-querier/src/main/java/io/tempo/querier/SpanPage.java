@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * The spans of a trace that one answer may need, chosen on the columns, so that the rest of a large
@@ -33,14 +34,20 @@ record SpanPage(int[] spans, Optional<Span> next) {
      * The oldest spans from a position on, until they exceed a size.
      *
      * @param begin only its start and id count
+     * @param end where other parts of the trace have filled the answer; later spans are left out
      * @param maxBytes encoded
      */
-    static SpanPage of(SpanColumns columns, int[] spans, Span begin, long maxBytes) {
+    static SpanPage of(
+            SpanColumns columns, int[] spans, Span begin, Optional<Span> end, long maxBytes) {
         long beginStart = begin.getStartTimeUnixNano();
-        long beginId = ByteBuffer.wrap(Arrays.copyOf(begin.getSpanId().toByteArray(), 8)).getLong();
+        long beginId = id(begin);
+        // Unsigned, -1 is the largest number.
+        long endStart = end.map(Span::getStartTimeUnixNano).orElse(-1L);
+        long endId = end.map(SpanPage::id).orElse(-1L);
         int[] rest =
                 Arrays.stream(spans)
                         .filter(s -> compare(columns, s, beginStart, beginId) >= 0)
+                        .filter(s -> compare(columns, s, endStart, endId) <= 0)
                         .toArray();
         if (Arrays.stream(rest).mapToLong(s -> bytes(columns, s)).sum() <= maxBytes) {
             return new SpanPage(rest, Optional.empty());
@@ -62,6 +69,16 @@ record SpanPage(int[] spans, Optional<Span> next) {
             last = span;
         }
         return new SpanPage(rest, Optional.empty());
+    }
+
+    /** Whether all spans of the columns are more than one answer of this encoded size holds. */
+    static boolean exceeds(SpanColumns columns, long maxBytes) {
+        return IntStream.range(0, columns.spanCount).mapToLong(s -> bytes(columns, s)).sum()
+                > maxBytes;
+    }
+
+    private static long id(Span span) {
+        return ByteBuffer.wrap(Arrays.copyOf(span.getSpanId().toByteArray(), Long.BYTES)).getLong();
     }
 
     private static int compare(SpanColumns columns, int span, long startNanos, long id) {

@@ -21,6 +21,7 @@ public final class TableMemory {
 
     private final long most;
     private final LongSupplier others;
+    private final DecodedTraces traces;
 
     /** Held by the request at the head of the queue. */
     private final Semaphore next = new Semaphore(1, true);
@@ -36,6 +37,12 @@ public final class TableMemory {
     public TableMemory(long bytes, LongSupplier others) {
         this.most = bytes;
         this.others = others;
+        this.traces = new DecodedTraces(bytes / 2);
+    }
+
+    /** Large traces between their pages. They never delay a table, since they can be dropped. */
+    DecodedTraces traces() {
+        return traces;
     }
 
     /** Half of the heap. */

@@ -43,6 +43,7 @@ final class TraceRun {
     private final long began = System.nanoTime();
     private final Task.OfTraces<?> task;
     private final JobControl control;
+    private final DecodedTraces decoded;
     private final List<TracePlace> places = new ArrayList<>();
     private final TraceCombiner spans;
     private final TraceOutline outline = new TraceOutline();
@@ -61,21 +62,22 @@ final class TraceRun {
         boolean isLarge =
                 task instanceof Task.ReadTrace read && !read.begin().equals(TraceCombiner.BEGINNING);
         try (var _ = memory.take(isLarge ? LARGE_TRACE_BYTES : 0, control::isCancelled)) {
-            return once(task, control, visits);
+            return once(task, control, memory, visits);
         } catch (OutOfMemoryError e) {
             try (var _ = memory.takeAll(control::isCancelled)) {
-                return once(task, control, visits);
+                return once(task, control, memory, visits);
             }
         }
     }
 
-    private static JobResult once(Task.OfTraces<?> task, JobControl control, Consumer<TraceRun> visits) {
-        TraceRun run = new TraceRun(task, control);
+    private static JobResult once(Task.OfTraces<?> task, JobControl control, TableMemory memory, Consumer<TraceRun> visits) {
+        TraceRun run = new TraceRun(task, control, memory.traces());
         visits.accept(run);
         return run.result();
     }
 
-    private TraceRun(Task.OfTraces<?> task, JobControl control) {
+    private TraceRun(Task.OfTraces<?> task, JobControl control, DecodedTraces decoded) {
+        this.decoded = decoded;
         this.task = task;
         this.control = control;
         this.spans =
@@ -197,7 +199,7 @@ final class TraceRun {
             wanted = Arrays.stream(wanted).filter(matches::get).toArray();
             isFiltered |= wanted.length < layout.spanCount;
         }
-        SpanPage page = SpanPage.of(part.spans, wanted, read.begin(), maxBytes(read));
+        SpanPage page = SpanPage.of(part.spans, wanted, read.begin(), next(), maxBytes(read));
         page.next().ifPresent(skipped::add);
         wanted = page.spans();
         if (wanted.length > 0) {
@@ -216,16 +218,32 @@ final class TraceRun {
                 : Optional.empty();
     }
 
-    private static Optional<Part> find(BlockReader reader, TraceId id, Wanted wanted)
+    private Optional<Part> find(BlockReader reader, TraceId id, Wanted wanted)
             throws IOException {
         SpanColumns spans =
                 switch (wanted) {
                     case NOTHING -> null;
                     case BARE_SPANS -> reader.findBareTrace(id);
-                    case SPANS -> reader.findTrace(id);
+                    case SPANS -> spans(reader, id);
                 };
         return (wanted == Wanted.NOTHING ? reader.contains(id) : spans != null)
                 ? Optional.of(new Part(reader.meta().blockId(), spans))
                 : Optional.empty();
+    }
+
+    private SpanColumns spans(BlockReader reader, TraceId id) throws IOException {
+        SpanColumns found = decoded.get(reader.meta(), id);
+        if (found == null) {
+            found = reader.findTrace(id);
+            if (found != null && task instanceof Task.ReadTrace read && isPaged(read, found)) {
+                decoded.put(reader.meta(), id, found);
+            }
+        }
+        return found;
+    }
+
+    private boolean isPaged(Task.ReadTrace read, SpanColumns found) {
+        return !read.begin().equals(TraceCombiner.BEGINNING)
+                || SpanPage.exceeds(found, maxBytes(read));
     }
 }

@@ -35,7 +35,8 @@ class TokenListTest {
 
     @Test
     void aPrintedTokenIsReadBackAlsoFromAWindowsFile() {
-        TokenList list = TokenList.parse("f", "\uFEFFtokens:\r\n  - " + TOKEN.toYaml() + "\r\n", true);
+        TokenList list =
+                TokenList.parse("f", "\uFEFFtokens:\r\n  - " + TOKEN.toYaml() + "\r\n", true);
         assertThat(list.byHash().values()).containsExactly(TOKEN);
     }
 
