@@ -117,7 +117,7 @@ final class DownscaleHooks implements AutoCloseable {
         return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, line + "\n");
     }
 
-    /** Whether the next stop is for good. */
+    /** Whether the next stop is a permanent removal. */
     boolean isPrepared() {
         return Files.exists(prepared);
     }

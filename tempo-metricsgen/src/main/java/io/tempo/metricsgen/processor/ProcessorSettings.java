@@ -188,7 +188,7 @@ public record ProcessorSettings(
      * Checks the filter policies of a tenant's limits, also of processors that are off.
      *
      * @param block precedes the key in the message
-     * @throws IllegalArgumentException naming the key, and what is wrong with it
+     * @throws IllegalArgumentException naming the invalid key
      */
     public static void check(String block, Limits.Processor limits) {
         check(block, SPANS, limits.spanMetrics().filterPolicies());
