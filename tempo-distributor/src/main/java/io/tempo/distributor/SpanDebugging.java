@@ -30,7 +30,7 @@ final class SpanDebugging {
 
     private static final Logger log = LoggerFactory.getLogger(SpanDebugging.class);
 
-    /** Span names often contain ids. Spans beyond so many series count as {@link #OTHER}. */
+    /** Span names often contain ids. Spans beyond this many series count as {@link #OTHER}. */
     private static final int MAX_SERIES = 10_000;
 
     private static final String OTHER = "__other__";

@@ -31,7 +31,7 @@ import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
-/** What the distributor counts and logs of spans that it truncates or refuses. */
+/** The distributor's counts and log lines for spans that it truncates or refuses. */
 class DistributorTest {
 
     private static final TenantId TENANT = new TenantId("distributor-test");

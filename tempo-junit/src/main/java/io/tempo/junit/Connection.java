@@ -27,7 +27,7 @@ final class Connection {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final int MAX_TRACES = 100_000;
 
-    /** The ids of a trace's spans, as of the time when a search counted so many. */
+    /** The ids of a trace's spans, with the span count of the search that led to reading them. */
     private record Seen(long count, Set<String> spanIds) {}
 
     private final URI api;

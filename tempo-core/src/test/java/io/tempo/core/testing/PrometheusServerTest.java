@@ -12,7 +12,7 @@ import java.nio.file.Path;
 @Order(1)
 class PrometheusServerTest {
 
-    /** It scrapes itself; what was scraped survives {@code kill}. */
+    /** It scrapes itself; the scraped samples survive {@code kill}. */
     @Test
     void scrapesAnswersAndStartsAgain(@TempDir Path directory) {
         try (PrometheusServer server =

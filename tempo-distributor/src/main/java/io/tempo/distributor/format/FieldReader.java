@@ -40,7 +40,7 @@ abstract sealed class FieldReader permits ThriftFields, ProtobufFields, JsonFiel
                 "malformed " + format + " at " + place + ": " + reason);
     }
 
-    /** Starts counting fields anew. */
+    /** Resets the count of fields. */
     final void beginSpan() {
         spanFields = 0;
     }

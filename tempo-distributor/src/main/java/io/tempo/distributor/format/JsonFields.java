@@ -175,7 +175,7 @@ final class JsonFields extends FieldReader {
         return parsed;
     }
 
-    /** An id of up to so many bytes in hex; empty if it is absent. */
+    /** An id of up to this many bytes in hex; empty if it is absent. */
     ByteString id(JsonNode object, String name, int bytes) throws RequestException {
         ByteString id = Ids.fromHex(text(object, name), bytes);
         if (id == null) {

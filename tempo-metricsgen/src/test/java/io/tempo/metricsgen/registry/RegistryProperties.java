@@ -131,7 +131,7 @@ class RegistryProperties {
         }
     }
 
-    /** See {@link NativeCounts}: a series with too many buckets may begin anew. */
+    /** See {@link NativeCounts}: a series with too many buckets may be reset. */
     @Property(tries = 20, seed = "12")
     void tooManyBucketsBeginAnewWhenThatIsLongAgo(@ForAll @IntRange(min = 1, max = 50) int most) {
         HistogramSettings.NativeBuckets settings =

@@ -30,7 +30,7 @@ final class SparseRow {
     final double[] values;
     int size;
 
-    /** An empty row of so many cells. */
+    /** An empty row with this many cells. */
     SparseRow(int width) {
         cells = new int[width];
         values = new double[width];

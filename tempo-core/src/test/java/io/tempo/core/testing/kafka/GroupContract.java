@@ -458,8 +458,8 @@ abstract class GroupContract extends KafkaContract {
     }
 
     /**
-     * Whether the group has so many members, and so many partitions are given to them. Fewer are
-     * while one moves: the group is stable in between, and then shares again.
+     * Whether the group has these numbers of members and assigned partitions. Fewer are assigned
+     * while one moves: the group is stable in between, and then rebalances again.
      */
     private boolean isSettled(int members, int partitions) {
         ConsumerGroupDescription group = describe();
