@@ -11,6 +11,7 @@ import io.tempo.core.model.TraceId;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Keeps the spans of a large trace between its pages. A trace is one row of a block and can only be
@@ -30,7 +31,22 @@ final class DecodedTraces {
 
     private record Key(BlockMeta block, TraceId trace) {}
 
+    /**
+     * The range of the start times of some spans.
+     *
+     * @param first unix nanoseconds, unsigned
+     * @param last likewise, inclusive
+     */
+    record Starts(long first, long last) {}
+
     private final Cache<Key, SpanColumns> spans;
+
+    /** Outlasts the spans, so that a page decodes only the blocks that it needs. */
+    private final Cache<Key, Starts> starts =
+            Caffeine.newBuilder()
+                    .maximumSize(10_000)
+                    .expireAfterAccess(Duration.ofMinutes(5))
+                    .build();
 
     DecodedTraces(long maxBytes) {
         spans =
@@ -50,7 +66,26 @@ final class DecodedTraces {
     }
 
     void put(BlockMeta block, TraceId trace, SpanColumns columns) {
-        spans.put(new Key(block, trace), columns);
+        long first = -1;
+        long last = 0;
+        for (int s = 0; s < columns.spanCount; s++) {
+            long start = columns.spanStartNanos[s];
+            first = Long.compareUnsigned(start, first) < 0 ? start : first;
+            last = Long.compareUnsigned(start, last) > 0 ? start : last;
+        }
+        Key key = new Key(block, trace);
+        starts.put(key, new Starts(first, last));
+        spans.put(key, columns);
+    }
+
+    /** When the spans that a block has of a trace start, if they were cached recently. */
+    Optional<Starts> starts(BlockMeta block, TraceId trace) {
+        return Optional.ofNullable(starts.getIfPresent(new Key(block, trace)));
+    }
+
+    /** Frees spans that a download has passed. */
+    void release(BlockMeta block, TraceId trace) {
+        spans.invalidate(new Key(block, trace));
     }
 
     private static long bytes(SpanColumns c) {

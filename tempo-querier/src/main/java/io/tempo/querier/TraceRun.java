@@ -27,6 +27,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -53,6 +54,11 @@ final class TraceRun {
     /** Where spans begin that were left out of a place's {@link SpanPage}. */
     private final List<Span> skipped = new ArrayList<>();
 
+    /** A block that is known to have spans for this page or a later one. */
+    private record Postponed(BlockStore store, BlockMeta meta, long firstStartNanos) {}
+
+    private final List<Postponed> postponed = new ArrayList<>();
+
     /**
      * Asks the places of a job. The size of a trace is known only once it is read, so the first read
      * reserves no memory and never waits. If memory runs out, it begins again alone.
@@ -73,6 +79,7 @@ final class TraceRun {
     private static JobResult once(Task.OfTraces<?> task, JobControl control, TableMemory memory, Consumer<TraceRun> visits) {
         TraceRun run = new TraceRun(task, control, memory.traces());
         visits.accept(run);
+        run.visitPostponed();
         return run.result();
     }
 
@@ -111,6 +118,32 @@ final class TraceRun {
     }
 
     void visit(BlockStore store, BlockMeta meta) {
+        if (task instanceof Task.ReadTrace read && !read.begin().equals(TraceCombiner.BEGINNING)) {
+            DecodedTraces.Starts starts = decoded.starts(meta, read.id()).orElse(null);
+            if (starts != null) {
+                if (Long.compareUnsigned(starts.last(), read.begin().getStartTimeUnixNano()) < 0) {
+                    decoded.release(meta, read.id());
+                } else {
+                    postponed.add(new Postponed(store, meta, starts.first()));
+                }
+                return;
+            }
+        }
+        read(store, meta);
+    }
+
+    /** Oldest first, until the answer is full. */
+    private void visitPostponed() {
+        postponed.sort(Comparator.comparing(Postponed::firstStartNanos, Long::compareUnsigned));
+        for (Postponed block : postponed) {
+            long end = next().map(Span::getStartTimeUnixNano).orElse(-1L);
+            if (Long.compareUnsigned(block.firstStartNanos, end) <= 0) {
+                read(block.store, block.meta);
+            }
+        }
+    }
+
+    private void read(BlockStore store, BlockMeta meta) {
         // The bloom filter alone says no for most blocks, and needs no footer.
         look(
                 (id, wanted) ->

@@ -2,6 +2,7 @@ package io.tempo.querier;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
@@ -9,6 +10,7 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TraceCombiner;
+import io.tempo.core.testing.Traces;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LargeTraces;
 import io.tempo.querier.job.Answer;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.UUID;
 
 final class TraceRunTest {
 
@@ -30,14 +33,14 @@ final class TraceRunTest {
 
     private final TableMemory memory = new TableMemory(1 << 26, () -> 0);
     private FrontendKit kit;
-    private List<BlockMeta> halves;
+    private List<BlockMeta> blocks;
 
     @BeforeEach
     void storeATrace() throws IOException {
         kit = new FrontendKit();
         List<BlockMeta> others = kit.blocks.blocks(TenantId.SINGLE_TENANT).live();
         LargeTraces.storeHalves(kit, 1, SPANS);
-        halves =
+        blocks =
                 kit.blocks.blocks(TenantId.SINGLE_TENANT).live().stream()
                         .filter(meta -> !others.contains(meta))
                         .toList();
@@ -54,27 +57,59 @@ final class TraceRunTest {
                                 new Task.ReadTrace(TRACE, SpanFilter.ALL, begin, maxBytes),
                                 new PatientControl(),
                                 memory,
-                                run -> halves.forEach(meta -> run.visit(kit.store, meta)))
+                                run -> blocks.forEach(meta -> run.visit(kit.store, meta)))
                         .answer();
     }
 
     @Test
     void allPagesShareOneDecoding() {
         Answer.Spans page = read(TraceCombiner.BEGINNING, 50_000);
-        SpanColumns decoded = memory.traces().get(halves.getFirst(), TRACE);
+        SpanColumns decoded = memory.traces().get(blocks.getFirst(), TRACE);
         TracesData.Builder whole = page.spans().toBuilder();
+        while (page.next().isPresent()) {
+            assertThat(memory.traces().get(blocks.getFirst(), TRACE)).isNotNull().isSameAs(decoded);
+            page = read(page.next().orElseThrow(), 50_000);
+            whole.mergeFrom(page.spans());
+        }
+
+        assertThat(LargeTraces.sorted(whole.build())).isEqualTo(LargeTraces.whole(0, SPANS));
+    }
+
+    @Test
+    void aPageDecodesOnlyTheBlocksThatHaveItsSpans() throws IOException {
+        TracesData.Builder later = LargeTraces.half(0, 2 * SPANS, 0).toBuilder();
+        ScopeSpans.Builder scope = later.getResourceSpansBuilder(0).getScopeSpansBuilder(0);
+        List<Span> late = List.copyOf(scope.getSpansList().subList(SPANS / 2, SPANS));
+        scope.clearSpans().addAllSpans(late);
+        UUID id = new UUID(4, 0);
+        kit.store(id, Traces.columns(later.build().toByteArray()));
+        BlockMeta early = blocks.getFirst();
+        blocks = kit.blocks.blocks(TenantId.SINGLE_TENANT).live();
+        BlockMeta lateBlock =
+                blocks.stream().filter(meta -> meta.blockId().equals(id)).findAny().orElseThrow();
+
+        Answer.Spans page = read(TraceCombiner.BEGINNING, 50_000);
+        memory.traces().release(lateBlock, TRACE);
+        TracesData.Builder whole = page.spans().toBuilder();
+        page = read(page.next().orElseThrow(), 50_000);
+        whole.mergeFrom(page.spans());
+        assertThat(memory.traces().get(lateBlock, TRACE)).isNull();
         while (page.next().isPresent()) {
             page = read(page.next().orElseThrow(), 50_000);
             whole.mergeFrom(page.spans());
         }
 
-        assertThat(memory.traces().get(halves.getFirst(), TRACE)).isNotNull().isSameAs(decoded);
-        assertThat(LargeTraces.sorted(whole.build())).isEqualTo(LargeTraces.whole(0, SPANS));
+        assertThat(memory.traces().get(early, TRACE)).isNull();
+        TraceCombiner distinct = new TraceCombiner(0);
+        distinct.add(whole.build());
+        assertThat(LargeTraces.sorted(distinct.result()))
+                .isEqualTo(
+                        LargeTraces.sorted(later.mergeFrom(LargeTraces.whole(0, SPANS)).build()));
     }
 
     @Test
     void aTraceThatFitsOneAnswerIsNotKept() {
         assertThat(read(TraceCombiner.BEGINNING, 1 << 20).next()).isEmpty();
-        assertThat(memory.traces().get(halves.getFirst(), TRACE)).isNull();
+        assertThat(memory.traces().get(blocks.getFirst(), TRACE)).isNull();
     }
 }
