@@ -4,10 +4,13 @@ import io.tempo.core.ingest.kafka.Section;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The finished blocks of a tenant: those that queries see, and those that were let go, whose files
@@ -53,6 +56,19 @@ final class HeldBlocks {
         lock.lock();
         try {
             return List.copyOf(held);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** The ids of the held blocks that were copied to object storage, as a new set. */
+    Set<UUID> copiedIds() {
+        lock.lock();
+        try {
+            return held.stream()
+                    .filter(block -> block.copiedAt != null)
+                    .map(LocalBlock::blockId)
+                    .collect(Collectors.toCollection(HashSet::new));
         } finally {
             lock.unlock();
         }

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -290,6 +291,11 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             missing.addAll(recovery.missing(tenant));
         }
         return tenants.open(tenant, stored, missing);
+    }
+
+    /** The ids of a tenant's local blocks that were copied to object storage, as a new set. */
+    Set<UUID> copiedIds(TenantId tenant) {
+        return tenants.find(tenant).map(live -> live.blocks().copiedIds()).orElseGet(HashSet::new);
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.PeerStore;
 import io.tempo.core.recent.RecentPartitions;
+import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.livestore.bucketlog.BucketLog;
 
 import org.slf4j.Logger;
@@ -231,7 +232,24 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                 now.log.filter(BucketLog::isStalled).isPresent()
                         ? List.of("an instance cannot write its log, and may have been taken over")
                         : List.of();
-        return new Opened(now.store.open(tenant, stored, doubts), Duration.ZERO);
+        Predicate<UUID> leftOut = stored.or(removed(now.store, tenant)::contains);
+        return new Opened(now.store.open(tenant, leftOut, doubts), Duration.ZERO);
+    }
+
+    /**
+     * Local blocks whose copy was removed from the store without a successor, as by a redaction.
+     * The instance that asks cannot tell them from blocks that it has not listed yet.
+     */
+    private Set<UUID> removed(LiveStore store, TenantId tenant) {
+        // In this order: a block is in the list before it counts as copied.
+        Set<UUID> removed = store.copiedIds(tenant);
+        KnownBlocks known = backend.list().known(tenant);
+        if (removed.isEmpty() || !known.missing().isEmpty()) {
+            return Set.of();
+        }
+        known.blocks().live().forEach(block -> removed.remove(block.blockId()));
+        removed.removeIf(known.blocks()::isReplaced);
+        return removed;
     }
 
     @Override

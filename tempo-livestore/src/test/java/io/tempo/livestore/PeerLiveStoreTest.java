@@ -81,6 +81,23 @@ class PeerLiveStoreTest {
         }
     }
 
+    /** As when a redaction leaves no trace in a block. */
+    @Test
+    void theLocalCopyOfADeletedBlockIsNotShown() throws IOException {
+        Instance instance = peers.start(LOCAL);
+        instance.send(peers.request(TRACES));
+        instance.store.liveStore().orElseThrow().flush();
+        peers.pass(Duration.ofSeconds(25));
+        peers.assertExact(peers.stored());
+
+        for (ObjectInfo object : peers.bucket.list(SimulatedPeers.TENANT.value() + "/")) {
+            peers.bucket.delete(object.key());
+        }
+        peers.pass(Duration.ofSeconds(25));
+
+        assertThat(instance.query().spans()).isEmpty();
+    }
+
     @Test
     void othersAnswerForALostMachineWithinNinetySeconds() throws IOException {
         Instance lost = peers.start(BUCKET);
