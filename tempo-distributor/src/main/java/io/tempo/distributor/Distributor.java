@@ -19,6 +19,7 @@ import io.tempo.core.server.RequestException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -76,6 +77,16 @@ public final class Distributor {
      *     if nothing can be stored now
      */
     Receipt ingest(TenantId tenant, byte[] body, int length, Transport transport)
+            throws RequestException {
+        long began = System.nanoTime();
+        try {
+            return push(tenant, body, length, transport);
+        } finally {
+            metrics.pushDuration.record(System.nanoTime() - began, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private Receipt push(TenantId tenant, byte[] body, int length, Transport transport)
             throws RequestException {
         metrics.ingress(tenant, length);
         SpanBatch batch;

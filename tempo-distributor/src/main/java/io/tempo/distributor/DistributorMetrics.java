@@ -3,6 +3,8 @@ package io.tempo.distributor;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
+import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TenantId;
 
@@ -13,12 +15,14 @@ import java.util.Map;
 final class DistributorMetrics {
 
     private final MeterRegistry registry;
+    final Timer pushDuration;
     private final Map<TenantId, PerTenant> tenants = RecentTenants.newMap();
 
     private record PerTenant(Counter ingressBytes, Counter receivedBytes, Counter receivedSpans) {}
 
     DistributorMetrics(MeterRegistry registry) {
         this.registry = registry;
+        pushDuration = Histograms.timer("tempo_distributor_push_duration_seconds").register(registry);
     }
 
     /**

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
 
 import java.time.Duration;
@@ -38,6 +39,9 @@ final class LiveStoreMetrics {
     final Counter walDamages;
     final Counter walDamagedBytes;
     final Counter tracesCarried;
+    private final Timer backPressure;
+    private final Counter waitingForWriters;
+    private final Counter waitingForMemory;
 
     private final Map<TenantId, OfTenant> tenants = new HashMap<>();
 
@@ -114,6 +118,11 @@ final class LiveStoreMetrics {
         walDamages = counter("tempo_live_store_wal_damages_total");
         walDamagedBytes = counter("tempo_live_store_wal_damaged_bytes_total");
         tracesCarried = counter("tempo_live_store_traces_carried_total");
+        backPressure =
+                Histograms.timer("tempo_live_store_back_pressure_duration_seconds").register(registry);
+        String waited = "tempo_live_store_back_pressure_seconds_total";
+        waitingForWriters = counter(registry, waited, "reason", "waiting_for_wal");
+        waitingForMemory = counter(registry, waited, "reason", "waiting_for_live_traces");
     }
 
     /** Begins to measure what is not told but asked. */
@@ -121,6 +130,21 @@ final class LiveStoreMetrics {
         gauge("tempo_live_store_complete_queue_length", queue::pending);
         gauge("tempo_live_store_memory_bytes", memory::used);
         gauge("tempo_live_store_memory_limit_bytes", memory::limit);
+    }
+
+    /** A request waited until blocks were written. */
+    void waitedForWriters(long nanos) {
+        waited(waitingForWriters, nanos);
+    }
+
+    /** A partition was not read because the memory for live traces was full. */
+    void waitedForMemory(long nanos) {
+        waited(waitingForMemory, nanos);
+    }
+
+    private void waited(Counter seconds, long nanos) {
+        seconds.increment(nanos / 1e9);
+        backPressure.record(Duration.ofNanos(nanos));
     }
 
     void cut(Segment.CutReason reason) {

@@ -139,6 +139,9 @@ final class LiveTenant {
             while (left > 0 && isAheadOfWriters()) {
                 left = completionEnded.awaitNanos(left);
             }
+            if (left < most.toNanos()) {
+                context.metrics().waitedForWriters(most.toNanos() - left);
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {

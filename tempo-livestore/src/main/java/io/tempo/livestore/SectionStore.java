@@ -35,6 +35,11 @@ public final class SectionStore implements AutoCloseable {
     private long sweptMillis;
     private volatile boolean closed;
 
+    /** Whether the last push found no room, and when; only for the thread that pushes. */
+    private boolean refused;
+
+    private long refusedNanos;
+
     /**
      * @param makeRoom is called where memory is full: makes some in this or another store
      */
@@ -73,6 +78,10 @@ public final class SectionStore implements AutoCloseable {
         if (batch.spanCount() == 0 || closed) {
             return PushResult.ALL_STORED;
         }
+        if (refused) {
+            refused = false;
+            context.metrics().waitedForMemory(System.nanoTime() - refusedNanos);
+        }
         sweepTraces(arrivalMillis);
         LiveTenant live;
         LiveTenant.Pushed pushed;
@@ -81,6 +90,8 @@ public final class SectionStore implements AutoCloseable {
             try {
                 pushed = live.push(batch, arrivalMillis);
             } catch (IngestBackpressureException e) {
+                refused = true;
+                refusedNanos = System.nanoTime();
                 makeRoom.run();
                 throw e;
             } catch (OutOfMemoryError e) {

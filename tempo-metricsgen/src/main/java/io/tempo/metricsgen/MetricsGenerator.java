@@ -79,6 +79,8 @@ public final class MetricsGenerator implements AutoCloseable {
     /** Spans of tenants that have no generator because the memory budget was used up. */
     private final Counter refusedSpans;
 
+    private final Counter failedPushes;
+
     private final CountDownLatch closing = new CountDownLatch(1);
 
     /** Opens the sinks that receive series. */
@@ -112,6 +114,11 @@ public final class MetricsGenerator implements AutoCloseable {
                         .weakKeys()
                         .build(limits -> GeneratorSettings.of(config, limits));
         this.refusedSpans = meters.counter("tempo_metrics_generator_spans_without_memory_total");
+        this.failedPushes =
+                meters.counter(
+                        "tempo_distributor_metrics_generator_pushes_failures_total",
+                        "metrics_generator",
+                        "local");
         this.overrides = overrides;
         this.sinks = sinks;
         this.memory = new MemoryBudget(memoryBytes);
@@ -182,6 +189,7 @@ public final class MetricsGenerator implements AutoCloseable {
 
     /** Counts spans that were skipped because the queue was full. Does not block. */
     void leaveOut(TenantId tenant, int spans) {
+        failedPushes.increment();
         TenantGenerator generator = tenants.get(tenant);
         if (generator != null) {
             generator.leaveOut(spans);

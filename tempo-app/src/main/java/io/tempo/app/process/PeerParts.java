@@ -139,7 +139,12 @@ final class PeerParts implements RecentParts {
         Querier querier =
                 new Querier(backend.store(), new PeerJobs(peer::roster, client, own)).with(tables);
         shell.serving(
-                "querier", new LocalWorkers(queue, querier, PROCESSORS + WAITING_JOBS, PROCESSORS));
+                "querier",
+                new LocalWorkers(
+                        queue,
+                        new MeasuredJobs(querier, shell),
+                        PROCESSORS + WAITING_JOBS,
+                        PROCESSORS));
         shell.serving("job-queue", queue);
         FrontendApi.add(
                 shell, new RecentSource.Peers(peer::roster), backend.list(), queue, metrics);

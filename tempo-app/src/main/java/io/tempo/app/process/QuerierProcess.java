@@ -29,6 +29,7 @@ final class QuerierProcess implements Composition {
         Querier querier =
                 new Querier(StoredBlocks.open(shell), liveStores)
                         .with(new TableMemory(shell.memory().tableBytes(), () -> 0));
+        RingMetrics.bind(owners, shell.metrics());
         PartitionPages pages = new PartitionPages(shell);
         shell.page(pages.owners(owners));
         shell.page(pages.liveStores(owners));
@@ -39,7 +40,7 @@ final class QuerierProcess implements Composition {
                         config.querier(),
                         scans(config.storage().trace().backend()),
                         config.server().gracefulShutdownTimeout(),
-                        querier);
+                        new MeasuredJobs(querier, shell));
         shell.intake("querier", pullers, pullers::unreadyReason);
     }
 

@@ -48,6 +48,7 @@ final class QueryFrontendProcess implements Composition {
                         shell.clock());
         new RedactionApi(Redactions.of(state, store.objects(), shell.clock()))
                 .register(shell.http(), config.httpApiPrefix());
+        RingMetrics.bind(owners, shell.metrics());
         PartitionPages pages = new PartitionPages(shell);
         shell.page(pages.owners(owners));
         shell.page(pages.liveStores(owners));

@@ -12,6 +12,7 @@ import io.prometheus.metrics.core.metrics.Info;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.metrics.GoRuntimeMetrics;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.core.server.AdminRoutes;
 import io.tempo.core.server.BuildInfo;
@@ -98,6 +99,7 @@ final class Shell implements AutoCloseable {
         new ProcessorMetrics().bindTo(metrics);
         JvmGcMetrics gc = new JvmGcMetrics();
         gc.bindTo(metrics);
+        GoRuntimeMetrics.bind(metrics);
         BuildInfo build = BuildInfo.current();
         // Not a gauge of Micrometer's, whose registry takes the ending off the name.
         Info.builder()
@@ -118,6 +120,10 @@ final class Shell implements AutoCloseable {
 
     PrometheusMeterRegistry metrics() {
         return metrics;
+    }
+
+    RequestDurations requests() {
+        return requests;
     }
 
     MemoryShares memory() {

@@ -37,7 +37,7 @@ final class SingleProcessParts implements RecentParts {
                 "querier",
                 new LocalWorkers(
                         queue,
-                        new Querier(backend.store()).with(tables),
+                        new MeasuredJobs(new Querier(backend.store()).with(tables), shell),
                         Runtime.getRuntime().availableProcessors()));
         shell.serving("job-queue", queue);
         FrontendApi.add(

@@ -17,6 +17,7 @@ import io.tempo.core.tempopb.UpdateJobStatusRequest;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ProtocolException;
 import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -100,7 +101,12 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
                                 throw e;
                             }
                         });
-        return job.isEmpty() ? Optional.empty() : Optional.of(BlockJobCodec.decode(job.get()));
+        try {
+            return job.isEmpty() ? Optional.empty() : Optional.of(BlockJobCodec.decode(job.get()));
+        } catch (IOException e) {
+            // The type tells the worker that the call succeeded, but the job is unusable.
+            throw (IOException) new ProtocolException(e.getMessage()).initCause(e);
+        }
     }
 
     @Override

@@ -270,6 +270,7 @@ final class ActiveScheduler {
                 state ->
                         state.committing(commit)
                                 .with(job.redaction(), r -> r.withFound(Math.max(1, found))));
+        context.metrics().redacted(job.tenant(), false, Math.max(1, found));
         redactions.markClean(job.redaction(), job.output());
         redactions.replaced(job.inputs(), job.output());
         return Optional.of(commit);
@@ -290,6 +291,10 @@ final class ActiveScheduler {
                                 ? state.without(job)
                                 : state.without(job)
                                         .with(job.redaction(), r -> withFound(r, job, found)));
+        if (ledger.state().openRedactions().stream()
+                .anyMatch(r -> r.dryRun() && r.id().equals(job.redaction()))) {
+            context.metrics().redacted(job.tenant(), true, found);
+        }
         for (UUID input : job.inputs()) {
             if (job.redaction() != null) {
                 redactions.markClean(job.redaction(), input);

@@ -95,7 +95,11 @@ final class MergeQueue {
         if (waiting.isEmpty() && isDue()) {
             plan(state);
         }
-        return waiting.poll();
+        Merge next = waiting.poll();
+        if (next != null) {
+            context.metrics().pending(next.tenant(), next.kind(), -1);
+        }
+        return next;
     }
 
     private boolean isDue() {
@@ -141,6 +145,7 @@ final class MergeQueue {
             for (Offer offer : offers) {
                 if (i < offer.merges.size()) {
                     waiting.add(offer.merges.get(i));
+                    context.metrics().pending(offer.tenant, offer.merges.get(i).kind(), 1);
                 }
             }
             if (waiting.size() == before) {

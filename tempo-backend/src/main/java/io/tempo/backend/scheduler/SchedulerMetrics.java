@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.tempo.backend.job.JobKind;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
 
 import java.time.Duration;
@@ -22,6 +23,7 @@ import java.util.function.Predicate;
 final class SchedulerMetrics {
 
     private static final String PREFIX = "tempo_backend_scheduler_";
+    private static final String REDACTIONS_WAITING = PREFIX + "redactions_waiting";
 
     private final MeterRegistry registry;
     private final Map<String, AtomicLong> gauges = new ConcurrentHashMap<>();
@@ -33,7 +35,10 @@ final class SchedulerMetrics {
 
     SchedulerMetrics(MeterRegistry registry) {
         this.registry = registry;
-        this.retention = registry.timer("tempodb_retention_duration_seconds");
+        this.retention =
+                Timer.builder("tempodb_retention_duration_seconds")
+                        .serviceLevelObjectives(Histograms.seconds(.25, .5, 1, 2, 4, 8))
+                        .register(registry);
         this.retentionErrors = registry.counter("tempodb_retention_errors_total");
         this.markedForDeletion = registry.counter("tempodb_retention_marked_for_deletion_total");
         this.restored = registry.counter("tempodb_retention_restored_total");
@@ -62,6 +67,19 @@ final class SchedulerMetrics {
         count("jobs_dropped_total", tenant, kind);
     }
 
+    /** Changes the number of planned jobs that no worker has yet. */
+    void pending(TenantId tenant, JobKind kind, int change) {
+        gauge(PREFIX + "jobs_pending", tenant, "job_type", kind.label()).addAndGet(change);
+    }
+
+    /** A job of a redaction has removed traces, or counted them in a dry run. */
+    void redacted(TenantId tenant, boolean dryRun, long traces) {
+        Counter.builder(PREFIX + "redaction_traces_found_total")
+                .tags("tenant", tenant.value(), "mode", dryRun ? "dry_run" : "apply")
+                .register(registry)
+                .increment((double) traces);
+    }
+
     void ended(FinishedJobs.Finished end) {
         if (!end.succeeded()) {
             count("jobs_failed_total", end.job().tenant(), end.job().kind());
@@ -69,7 +87,7 @@ final class SchedulerMetrics {
         }
         count("jobs_completed_total", end.job().tenant(), end.job().kind());
         Duration took = Duration.between(end.job().began(), end.ended());
-        Timer.builder(PREFIX + "job_duration_seconds")
+        Histograms.timer(PREFIX + "job_duration_seconds")
                 .tag("job_type", end.job().kind().label())
                 .register(registry)
                 .record(took.isNegative() ? Duration.ZERO : took);
@@ -113,8 +131,11 @@ final class SchedulerMetrics {
 
     /** Counts the jobs that workers have, and the blocks that are set aside. */
     void watch(SchedulerState state, Set<TenantId> tenants, Instant now) {
+        gauges.computeIfAbsent(REDACTIONS_WAITING, name -> registry.gauge(name, new AtomicLong()))
+                .set(count(state.openRedactions(), r -> r.waitingFor() != null));
         for (TenantId tenant : tenants) {
             for (JobKind kind : JobKind.values()) {
+                pending(tenant, kind, 0);
                 gauge(PREFIX + "jobs_active", tenant, "job_type", kind.label())
                         .set(
                                 count(

@@ -11,6 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.net.ProtocolException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -155,7 +156,8 @@ public final class BackendWorker implements AutoCloseable {
             }
             return job;
         } catch (IOException e) {
-            rewriter.metrics().callRetries.increment();
+            WorkerMetrics metrics = rewriter.metrics();
+            (e instanceof ProtocolException ? metrics.badJobs : metrics.callRetries).increment();
             String reason = String.valueOf(e.getMessage());
             if (!reason.equals(problem)) {
                 LOG.warn("cannot get jobs from the backend-scheduler: {}", reason);

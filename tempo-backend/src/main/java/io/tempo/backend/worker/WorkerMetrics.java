@@ -12,9 +12,13 @@ final class WorkerMetrics {
     private final MeterRegistry registry;
     final Counter errors;
     final Counter callRetries;
+    final Counter badJobs;
 
     WorkerMetrics(MeterRegistry registry) {
         this.registry = registry;
+        this.badJobs =
+                registry.counter(
+                        "tempo_backend_worker_bad_jobs_received_total", "status", "invalid");
         this.errors = registry.counter("tempodb_compaction_errors_total");
         this.callRetries = registry.counter("tempo_backend_worker_call_retries_total");
     }

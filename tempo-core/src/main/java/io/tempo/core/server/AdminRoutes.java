@@ -12,6 +12,7 @@ import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.tempo.core.metrics.MetricsPage;
 
 import java.util.List;
 import java.util.Optional;
@@ -130,7 +131,7 @@ public final class AdminRoutes {
         return HttpResponse.of(
                 HttpStatus.OK,
                 PROMETHEUS_TEXT,
-                metrics.scrape());
+                MetricsPage.of(metrics));
     }
 
     private HttpResponse buildInfo() {

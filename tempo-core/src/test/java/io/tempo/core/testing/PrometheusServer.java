@@ -96,7 +96,7 @@ public final class PrometheusServer implements AutoCloseable {
      * @param configuration the content of {@code prometheus.yml}
      */
     public static PrometheusServer start(Path directory, String configuration) {
-        Assumptions.assumeTrue(installed(), NONE);
+        Assumptions.assumeTrue(isInstalled("prometheus"), NONE);
         try {
             Files.writeString(directory.resolve("prometheus.yml"), configuration);
         } catch (IOException e) {
@@ -108,14 +108,14 @@ public final class PrometheusServer implements AutoCloseable {
         return server;
     }
 
-    private static boolean installed() {
+    /** Whether a program is on the path. */
+    public static boolean isInstalled(String program) {
         String path = System.getenv().getOrDefault("PATH", "");
         return Pattern.compile(File.pathSeparator, Pattern.LITERAL)
                 .splitAsStream(path)
                 .anyMatch(
                         folder ->
-                                !folder.isEmpty()
-                                        && Files.isExecutable(Path.of(folder, "prometheus")));
+                                !folder.isEmpty() && Files.isExecutable(Path.of(folder, program)));
     }
 
     /** Its address: {@code http://127.0.0.1:12345}. */

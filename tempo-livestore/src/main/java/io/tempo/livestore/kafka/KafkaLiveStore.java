@@ -2,6 +2,8 @@ package io.tempo.livestore.kafka;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
 import io.tempo.core.config.Config;
 import io.tempo.core.ingest.kafka.KafkaClients;
 import io.tempo.core.ingest.kafka.LiveStoreMember;
@@ -78,6 +80,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     private final LogWatch watch;
     private final CatchUp catchUp;
     private final PartitionLag lag;
+    private final MultiGauge ownedGauge;
     private final UnreadableRecords unreadable;
     private final Counter unreadableBatches;
     private final Clock clock;
@@ -131,6 +134,10 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         this.watch = new LogWatch(settings, admin, clock);
         this.catchUp = new CatchUp(settings, clock, registry);
         this.lag = new PartitionLag(settings.group(), registry);
+        this.ownedGauge =
+                MultiGauge.builder("tempo_live_store_partition_owned")
+                        .tag("zone", settings.group())
+                        .register(registry);
         this.unreadable =
                 new UnreadableRecords(
                         dropped(registry, "decoding_failed"), dropped(registry, "invalid_tenant"));
@@ -346,6 +353,10 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     private void tellLag(List<OwnedPartition> owned) {
         Duration interval = settings.kafka().consumerGroupLagMetricUpdateInterval();
         lag.retain(Set.copyOf(partitions.keySet()));
+        ownedGauge.register(
+                partitions.keySet().stream()
+                        .map(p -> MultiGauge.Row.of(Tags.of("partition", p.toString()), () -> 1))
+                        .toList());
         Instant now = clock.instant();
         if (interval.isZero() || now.isBefore(lagToldAt.plus(interval))) {
             return;

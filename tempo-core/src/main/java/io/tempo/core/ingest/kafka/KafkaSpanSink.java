@@ -118,7 +118,9 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
         }
         reserve(bytes);
         Delivery delivery = new Delivery(() -> bufferedBytes.addAndGet(-bytes));
+        long began = System.nanoTime();
         List<PushResult.Refusal> refusals = deliver(link, tenant, traces, delivery);
+        metrics.written(System.nanoTime() - began);
         if (refusals.isEmpty()) {
             return PushResult.ALL_STORED;
         }
@@ -208,7 +210,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
                                     return;
                                 }
                                 if (failed == null) {
-                                    metrics.acknowledged(length);
+                                    metrics.acknowledged(partition, length);
                                     connection.delivered(link);
                                 }
                                 delivery.answered(failed);

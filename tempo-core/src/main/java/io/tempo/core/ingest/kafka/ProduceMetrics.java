@@ -3,6 +3,8 @@ package io.tempo.core.ingest.kafka;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+import io.tempo.core.metrics.Histograms;
 
 import org.apache.kafka.clients.producer.BufferExhaustedException;
 import org.apache.kafka.common.errors.InterruptException;
@@ -11,6 +13,8 @@ import org.apache.kafka.common.errors.TimeoutException;
 
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /** Counts what goes to the span log, under the reference's names. */
@@ -45,6 +49,9 @@ final class ProduceMetrics {
     private final Map<Failure, Counter> failures = new EnumMap<>(Failure.class);
     private final Counter records;
     private final Counter bytes;
+    private final Timer latency;
+    private final MeterRegistry registry;
+    private final Map<Integer, Counter> partitionBytes = new ConcurrentHashMap<>();
 
     ProduceMetrics(MeterRegistry registry, LongSupplier bufferedBytes) {
         for (Failure failure : Failure.values()) {
@@ -53,13 +60,26 @@ final class ProduceMetrics {
                     registry.counter(
                             "tempo_distributor_produce_failures_total", "reason", failure.reason));
         }
+        this.registry = registry;
+        latency = Histograms.timer("tempo_distributor_kafka_write_latency_seconds").register(registry);
         records = registry.counter("tempo_distributor_produce_records_total");
         bytes = registry.counter("tempo_distributor_produce_bytes_total");
         Gauge.builder("tempo_distributor_buffered_produce_bytes", bufferedBytes::getAsLong)
                 .register(registry);
     }
 
-    void acknowledged(int valueBytes) {
+    /** All records of a request are acknowledged. */
+    void written(long nanos) {
+        latency.record(nanos, TimeUnit.NANOSECONDS);
+    }
+
+    private Counter bytesOf(int partition) {
+        return registry.counter(
+                "tempo_distributor_kafka_write_bytes_total", "partition", "partition_" + partition);
+    }
+
+    void acknowledged(int partition, int valueBytes) {
+        partitionBytes.computeIfAbsent(partition, this::bytesOf).increment(valueBytes);
         records.increment();
         bytes.increment(valueBytes);
     }

@@ -1,0 +1,30 @@
+# For "promtool test rules": exactly these alerts fire on these series.
+rule_files: [../../../../../monitoring/alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'tempodb_retention_held_blocks{tenant="a", cause="policy"}', values: 0x170 40x10}
+      - {series: 'tempodb_retention_held_blocks{tenant="b", cause="policy"}', values: 0x180}
+      - {series: 'tempo_backend_scheduler_redactions_waiting{job="t"}', values: 1x180}
+      - {series: 'tempo_backend_scheduler_active{job="t", instance="0"}', values: 0x180}
+      - {series: 'tempo_backend_scheduler_active{job="t", instance="1"}', values: 1x180}
+      - {series: 'tempo_distributor_attributes_truncated_total{tenant="a"}', values: 0+1x180}
+      - {series: 'tempo_live_store_memory_bytes{instance="0"}', values: 90x180}
+      - {series: 'tempo_live_store_memory_limit_bytes{instance="0"}', values: 100x180}
+      - {series: 'tempo_receiver_accepted_spans{job="t"}', values: 0x180}
+      - {series: 'tempo_receiver_refused_spans{job="t"}', values: 0+5x180}
+      - {series: 'tempo_live_store_ready{job="t", instance="0"}', values: 1x180}
+      - {series: 'tempo_ingest_group_partition_lag_seconds{job="t", instance="0", group="a"}', values: 5x180}
+      - {series: 'tempo_block_builder_ticks_total{job="t", instance="2"}', values: 0x180}
+      - {series: 'tempo_ingest_group_partition_lag_seconds{job="t", instance="2", group="b"}', values: 1000x180}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3h
+        exp_samples:
+          - {labels: '{alertname="TempoRetentionAboutToDelete"}', value: 1}
+          - {labels: '{alertname="TempoRedactionBlocked"}', value: 1}
+          - {labels: '{alertname="TempoAttributesTruncated"}', value: 1}
+          - {labels: '{alertname="TempoLiveStoreMemoryFull"}', value: 1}
+          - {labels: '{alertname="TempoSpansRefused"}', value: 1}
+          - {labels: '{alertname="TempoBlockBuilderLagging"}', value: 1}

@@ -1,0 +1,33 @@
+package io.tempo.app.process;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.ingest.kafka.LiveStoreMember;
+import io.tempo.core.ingest.kafka.PartitionOwners;
+
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** The live-stores and partitions that a process knows, named as the metrics of Tempo's rings. */
+final class RingMetrics {
+
+    private RingMetrics() {}
+
+    static void bind(PartitionOwners owners, MeterRegistry metrics) {
+        Supplier<Stream<List<LiveStoreMember>>> partitions =
+                () -> owners.ownership().owners().stream();
+        Gauge.builder(
+                        "tempo_ring_members",
+                        () -> partitions.get().flatMap(List::stream).distinct().count())
+                .tags("name", "live-store", "state", "ACTIVE")
+                .register(metrics);
+        for (boolean pending : new boolean[] {false, true}) {
+            Gauge.builder(
+                            "tempo_partition_ring_partitions",
+                            () -> partitions.get().filter(of -> of.isEmpty() == pending).count())
+                    .tags("name", "livestore-partitions", "state", pending ? "Pending" : "Active")
+                    .register(metrics);
+        }
+    }
+}
