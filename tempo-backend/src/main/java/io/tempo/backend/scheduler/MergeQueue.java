@@ -39,6 +39,7 @@ final class MergeQueue {
     private long takenInAt;
     private long plannedAt;
     private boolean begun;
+    private boolean hasManyBlocks;
     private volatile boolean changed;
 
     private final PartlyExpired partlyExpired = new PartlyExpired();
@@ -126,6 +127,7 @@ final class MergeQueue {
             }
         }
         partlyExpired.retain(all);
+        hasManyBlocks = all.size() > context.settings().manyBlocks();
     }
 
     /** Takes one merge of each tenant in turn, so that a large tenant does not hold up others. */
@@ -167,15 +169,10 @@ final class MergeQueue {
                 free.add(block);
             }
         }
-        MergeLimits limits = context.settings().limits();
-        if (!policy.window().isZero()) {
-            limits = limits.withWindow(policy.window());
-        }
-        Instant now = context.time().now();
         Instant asOf = holds.trustedTime(tenant, policy);
         List<Merge> merges = new ArrayList<>();
         Set<BlockMeta> merged = new HashSet<>();
-        for (List<BlockMeta> inputs : MergeSelection.select(free, limits, retentionSince, now)) {
+        for (List<BlockMeta> inputs : select(free, policy, retentionSince)) {
             BlockMeta last = Collections.max(inputs, Comparator.comparing(BlockMeta::endTime));
             Lifetime lifetime = policy.retention().of(last, retentionSince);
             merges.add(new Merge(tenant, inputs, lifetime.expired(asOf), asOf));
@@ -193,5 +190,25 @@ final class MergeQueue {
             }
         }
         return new Offer(tenant, merges, live.size());
+    }
+
+    private List<List<BlockMeta>> select(
+            List<BlockMeta> blocks, CompactionPolicy policy, Instant retentionSince) {
+        MergeLimits limits = context.settings().limits();
+        if (!policy.window().isZero()) {
+            limits = limits.withWindow(policy.window());
+        }
+        Instant now = context.time().now();
+        if (!hasManyBlocks) {
+            return MergeSelection.select(blocks, limits, retentionSince, now);
+        }
+        WideWindows windows = WideWindows.of(limits, policy.retention());
+        List<BlockMeta> small = blocks.stream().filter(windows::isSmall).toList();
+        List<BlockMeta> large = blocks.stream().filter(block -> !windows.isSmall(block)).toList();
+        List<List<BlockMeta>> merges =
+                new ArrayList<>(
+                        MergeSelection.selectSmall(small, limits, windows, retentionSince, now));
+        merges.addAll(MergeSelection.select(large, limits, retentionSince, now));
+        return merges;
     }
 }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.ToIntFunction;
 
 /**
  * Chooses which blocks of a tenant are merged, and in which order, as Tempo does.
@@ -24,6 +25,9 @@ import java.util.List;
 final class MergeSelection {
 
     private static final Duration ACTIVE = Duration.ofHours(24);
+
+    /** Inputs of a merge of small blocks in a window that is still open. */
+    private static final int OPEN_WINDOW_INPUTS = 4;
 
     private static final Comparator<Candidate> ORDER =
             Comparator.comparing(Candidate::group)
@@ -64,6 +68,11 @@ final class MergeSelection {
 
     private record Candidate(Group group, BlockMeta meta) {
 
+        static Candidate of(BlockMeta meta, int level, long age, Instant divide) {
+            int part = meta.endTime().isBefore(divide) ? 1 : 0;
+            return new Candidate(new Group(level, age, meta.replicationFactor(), part), meta);
+        }
+
         boolean fits(Candidate other) {
             return group.equals(other.group) && meta.version() == other.meta.version();
         }
@@ -79,12 +88,40 @@ final class MergeSelection {
      */
     static List<List<BlockMeta>> select(
             Collection<BlockMeta> blocks, MergeLimits limits, Instant divide, Instant now) {
-        List<Candidate> candidates = candidates(blocks, limits, divide, now);
+        return merges(candidates(blocks, limits, divide, now), limits, _ -> limits.minInputs());
+    }
+
+    /**
+     * As {@link #select}, for small blocks: these are merged in wide windows, regardless of level.
+     * The open window waits for several inputs, because replaced blocks stay listed for a while.
+     */
+    static List<List<BlockMeta>> selectSmall(
+            Collection<BlockMeta> blocks,
+            MergeLimits limits,
+            WideWindows windows,
+            Instant divide,
+            Instant now) {
+        List<Candidate> candidates = new ArrayList<>();
+        for (BlockMeta meta : blocks) {
+            if (isMergeable(meta, limits)) {
+                boolean recent = meta.endTime().isAfter(now.minus(ACTIVE));
+                Duration length = recent ? windows.recent() : windows.old();
+                long age = window(now, length) - window(meta.endTime(), length);
+                candidates.add(Candidate.of(meta, recent ? 0 : -1, age, divide));
+            }
+        }
+        int open = Math.clamp(OPEN_WINDOW_INPUTS, limits.minInputs(), limits.maxInputs());
+        return merges(candidates, limits, group -> group.age == 0 ? open : limits.minInputs());
+    }
+
+    private static List<List<BlockMeta>> merges(
+            List<Candidate> candidates, MergeLimits limits, ToIntFunction<Group> minInputs) {
+        candidates.sort(ORDER);
         List<List<BlockMeta>> merges = new ArrayList<>();
         int from = 0;
         while (from < candidates.size()) {
             int to = runEnd(candidates, from, limits);
-            if (to - from >= limits.minInputs()) {
+            if (to - from >= minInputs.applyAsInt(candidates.get(from).group)) {
                 merges.add(candidates.subList(from, to).stream().map(Candidate::meta).toList());
             }
             from = to;
@@ -94,32 +131,28 @@ final class MergeSelection {
 
     private static List<Candidate> candidates(
             Collection<BlockMeta> blocks, MergeLimits limits, Instant divide, Instant now) {
-        long current = window(now, limits);
-        long edge = window(now.minus(ACTIVE), limits);
+        long current = window(now, limits.window());
+        long edge = window(now.minus(ACTIVE), limits.window());
         List<Candidate> candidates = new ArrayList<>();
         for (BlockMeta meta : blocks) {
-            BlockVersion version = meta.version();
-            long window = window(meta.endTime(), limits);
-            if (version == null
-                    || !version.isWritable()
-                    || window == edge
-                    || (limits.maxLevel() > 0 && meta.compactionLevel() >= limits.maxLevel())) {
-                continue;
+            long window = window(meta.endTime(), limits.window());
+            if (window != edge && isMergeable(meta, limits)) {
+                int level = window > edge ? meta.compactionLevel() : -1;
+                candidates.add(Candidate.of(meta, level, current - window, divide));
             }
-            Group group =
-                    new Group(
-                            window > edge ? meta.compactionLevel() : -1,
-                            current - window,
-                            meta.replicationFactor(),
-                            meta.endTime().isBefore(divide) ? 1 : 0);
-            candidates.add(new Candidate(group, meta));
         }
-        candidates.sort(ORDER);
         return candidates;
     }
 
-    private static long window(Instant time, MergeLimits limits) {
-        return Math.floorDiv(time.getEpochSecond(), limits.window().toSeconds());
+    private static boolean isMergeable(BlockMeta meta, MergeLimits limits) {
+        BlockVersion version = meta.version();
+        return version != null
+                && version.isWritable()
+                && (limits.maxLevel() <= 0 || meta.compactionLevel() < limits.maxLevel());
+    }
+
+    private static long window(Instant time, Duration length) {
+        return Math.floorDiv(time.getEpochSecond(), length.toSeconds());
     }
 
     /** The end index of the merge that begins at {@code from}; it may have only that block. */

@@ -12,6 +12,8 @@ import java.time.Duration;
  * The scheduler's configuration.
  *
  * @param limits of merges
+ * @param manyBlocks with more live blocks of all tenants, small ones are merged in {@link
+ *     WideWindows}
  * @param maxJobsPerTenant merges of a tenant that are planned at a time
  * @param minCycleInterval from one plan to the next
  * @param receivedBlocksInterval how often new blocks of received data join the plan
@@ -30,6 +32,7 @@ import java.time.Duration;
  */
 record SchedulerSettings(
         MergeLimits limits,
+        int manyBlocks,
         int maxJobsPerTenant,
         Duration minCycleInterval,
         Duration receivedBlocksInterval,
@@ -51,8 +54,15 @@ record SchedulerSettings(
 
     private static final int DEFAULT_CONCURRENCY = 10;
 
+    /** Far below the limit of the block list, which replaced blocks count towards as well. */
+    static final int MANY_BLOCKS = 20_000;
+
     /** As configured. */
     static SchedulerSettings of(Config config) {
+        return of(config, MANY_BLOCKS);
+    }
+
+    static SchedulerSettings of(Config config, int manyBlocks) {
         BackendSchedulerConfig scheduler = config.backendScheduler();
         BackendSchedulerConfig.Compaction provider = scheduler.provider().compaction();
         RetentionConfig worker = config.backendWorker().compaction();
@@ -66,6 +76,7 @@ record SchedulerSettings(
                         provider.minInputBlocks(),
                         provider.maxInputBlocks(),
                         provider.maxCompactionLevel()),
+                manyBlocks,
                 provider.maxJobsPerTenant(),
                 provider.minCycleInterval(),
                 poll,

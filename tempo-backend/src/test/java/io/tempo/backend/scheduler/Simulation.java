@@ -55,6 +55,7 @@ final class Simulation {
     RecentSpans recent = RecentSpans.NONE;
     Disk.Room room = new Disk.Room(1L << 40, 1L << 40);
     Disk disk = () -> room;
+    int manyBlocks = SchedulerSettings.MANY_BLOCKS;
     private Duration passed = Duration.ZERO;
     private int blocks;
 
@@ -106,7 +107,7 @@ final class Simulation {
             this.scheduler =
                     new BackendScheduler(
                             new SchedulerContext(
-                                    SchedulerSettings.of(config),
+                                    SchedulerSettings.of(config, manyBlocks),
                                     tenant -> policies.getOrDefault(tenant, KEEP),
                                     store,
                                     list,
