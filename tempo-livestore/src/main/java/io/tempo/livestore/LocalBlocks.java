@@ -1,7 +1,6 @@
 package io.tempo.livestore;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.block.BlockSource;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.DedicatedColumn;
@@ -26,10 +25,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -80,8 +79,12 @@ final class LocalBlocks implements AutoCloseable {
         LET_GO
     }
 
-    /** A folder that looks like a block. */
-    record Found(UUID blockId, State state, Instant finishedAt, Instant flushedAt) {}
+    /**
+     * A folder that looks like a block.
+     *
+     * @param sizes of its files in bytes, by name
+     */
+    record Found(UUID blockId, State state, Instant finishedAt, Instant flushedAt, Map<String, Long> sizes) {}
 
     // ---- writing ----
 
@@ -246,12 +249,12 @@ final class LocalBlocks implements AutoCloseable {
     }
 
     private static Found found(UUID id, List<ObjectInfo> objects) {
-        Set<String> names = new HashSet<>();
+        Map<String, Long> sizes = new HashMap<>();
         Instant finished = null;
         Instant flushed = null;
         for (ObjectInfo object : objects) {
             String name = object.key().substring(object.key().lastIndexOf('/') + 1);
-            names.add(name);
+            sizes.put(name, object.size());
             if (name.equals(BlockStore.META)) {
                 finished = object.modified();
             } else if (name.equals(FLUSHED)) {
@@ -259,25 +262,29 @@ final class LocalBlocks implements AutoCloseable {
             }
         }
         State state = finished == null ? State.UNFINISHED : State.FINISHED;
-        if (names.contains(DELETED_META)) {
+        if (sizes.containsKey(DELETED_META)) {
             state = State.LET_GO;
         }
-        return new Found(id, state, finished, flushed);
+        return new Found(id, state, finished, flushed, sizes);
     }
 
     /**
-     * Opens a block that was found, and checks that all its objects are there.
+     * Opens a block that was found, and checks that all its objects are there. Parsing a footer is
+     * expensive, so that is left to the first query if the block was copied, has no log to be
+     * rebuilt from, and its file has the right size.
      *
      * @throws IOException saying what is wrong with it
      */
-    LocalBlock open(TenantId tenant, Found found) throws IOException {
+    LocalBlock open(TenantId tenant, Found found, boolean hasLog) throws IOException {
         BlockMeta meta = store.meta(tenant, found.blockId());
-        store.open(meta); // checks the footer
-        BlockSource source = store.source(meta);
+        long size = found.sizes().getOrDefault(BlockStore.DATA, -1L);
+        if (hasLog || found.flushedAt() == null || size != meta.size()) {
+            store.open(meta); // checks the footer
+        }
         for (int shard = 0; shard < meta.bloomShardCount(); shard++) {
             String name = BlockStore.BLOOM_PREFIX + shard;
-            if (source.object(name).length == 0) {
-                throw new IOException("block " + meta.blockId() + ": " + name + " is empty");
+            if (found.sizes().getOrDefault(name, 0L) == 0) {
+                throw new IOException("block " + meta.blockId() + ": " + name + " is missing or empty");
             }
         }
         LocalBlock block = new LocalBlock(store, meta, found.finishedAt());

@@ -26,6 +26,7 @@ import java.util.function.Consumer;
 final class Recovery {
 
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
+    private static final int TENANTS_PER_LOG_LINE = 200;
 
     private final LiveContext context;
     private final LocalBlocks blocks;
@@ -84,7 +85,9 @@ final class Recovery {
             logged.add(log.blockId());
         }
         Set<UUID> finished = new HashSet<>();
-        for (TenantId tenant : blocks.tenants()) {
+        List<TenantId> owners = blocks.tenants();
+        int done = 0;
+        for (TenantId tenant : owners) {
             for (LocalBlocks.Found found :
                     blocks.find(tenant).stream()
                             .sorted(
@@ -96,6 +99,9 @@ final class Recovery {
                     finished.add(found.blockId());
                 }
             }
+            if (++done % TENANTS_PER_LOG_LINE == 0) {
+                LOG.info("Opened {} local blocks of {} of {} tenants", finished.size(), done, owners.size());
+            }
         }
         return finished;
     }
@@ -106,7 +112,7 @@ final class Recovery {
             case UNFINISHED, LET_GO -> blocks.delete(tenant, found.blockId());
             case FINISHED -> {
                 try {
-                    tenants.get(tenant).blocks().add(blocks.open(tenant, found));
+                    tenants.get(tenant).blocks().add(blocks.open(tenant, found, hasLog));
                     return true;
                 } catch (IOException | RuntimeException e) {
                     if (hasLog) {

@@ -55,7 +55,8 @@ class ManyBlocksTest {
         for (long left = RETENTION.plusDays(2).dividedBy(TRICKLE); left > 0; left--) {
             Instant end = world.clock.instant();
             received.add(end);
-            server.store.publish(meta(UUID.randomUUID(), new BlockLineage(end, end, 0, List.of()), 1));
+            server.store.publish(
+                    meta(UUID.randomUUID(), new BlockLineage(end, end, 0, List.of()), 1));
             pass(server, TRICKLE);
             mergeMetas(server);
 
@@ -138,7 +139,8 @@ class ManyBlocksTest {
 
     private static List<Long> hours(Duration retention, TraceRetention... rules) {
         WideWindows windows =
-                WideWindows.of(LIMITS, new RetentionPolicy(retention, "", List.of(rules), 0, false));
+                WideWindows.of(
+                        LIMITS, new RetentionPolicy(retention, "", List.of(rules), 0, false));
         return List.of(windows.recent().toHours(), windows.old().toHours());
     }
 
