@@ -153,6 +153,8 @@ class McpTest {
         assertThat(id).isNotEmpty();
         JsonNode trace = content(use("get-trace", "trace_id", id), "trace");
         assertThat(trace.path("trace").path("traceId").asText()).endsWith(id);
+        assertThat(trace.path("cause").path("spanID").asText()).hasSize(16);
+        assertThat(trace.path("cause")).isEqualTo(found.path("traces").path(0).path("cause"));
         JsonNode same =
                 content(
                         use("trace-diff", "base_trace_id", id, "compare_trace_id", id),

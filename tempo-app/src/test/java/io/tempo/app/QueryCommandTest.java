@@ -76,8 +76,8 @@ class QueryCommandTest {
             quoteCharacter = '"',
             textBlock =
                     """
-                    search;{ name = "a+b" }                     -> /api/search?q={ name = "a+b" }&start=100&end=200&limit=20
-                    search;{};--limit;5;--spss;7                -> /api/search?q={}&start=100&end=200&limit=5&spss=7
+                    search;{ name = "a+b" }                     -> /api/search?q={ name = "a+b" } with (details=true)&start=100&end=200&limit=20
+                    search;{};--limit;5;--spss;7                -> /api/search?q={} with (details=true)&start=100&end=200&limit=5&spss=7
                     tags                                        -> /api/v2/search/tags?start=100&end=200
                     tags;--scope;span;--query;{};--limit;9      -> /api/v2/search/tags?scope=span&q={}&start=100&end=200&limit=9
                     values;span.a/b c                           -> /api/v2/search/tag/span.a/b c/values?start=100&end=200
@@ -91,7 +91,7 @@ class QueryCommandTest {
         given.addAll(List.of("--start", "100", "--end", "199.5"));
         assertThat(query(given.toArray(String[]::new)).code()).isZero();
         URI uri = asked.getFirst();
-        assertThat(uri.getPath() + "?" + uri.getQuery()).isEqualTo(target);
+        assertThat(uri.getPath() + "?" + uri.getQuery()).isEqualTo(target.replace(" with (", "\nwith ("));
         assertThat(uri.getRawQuery()).doesNotContain("+", " ");
     }
 
@@ -106,6 +106,19 @@ class QueryCommandTest {
         assertThat(outcome.out()).contains("storefront: POST /checkout");
         assertThat(outcome.err())
                 .isEqualToIgnoringNewLines("warning: the trace is larger than 5000000 bytes");
+    }
+
+    @Test
+    void namesTheCauseOfAFailedTrace() throws Exception {
+        body = resource("trace.json");
+        assertThat(query("trace", "7c3E").out()).contains("cause: payments Charge: acme: 503");
+        body =
+                """
+                {"traces": [{"traceID": "7c3e", "cause": {"serviceName": "orders", "name": "INSERT",
+                  "exceptionType": "SQLException", "message": "qty must be positive"}}]}
+                """;
+        assertThat(query("search", "{}").out())
+                .contains("cause: orders INSERT: SQLException: qty must be positive");
     }
 
     @Test

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tempo.app.client.ApiRequest;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.TimeOptions;
+import io.tempo.core.search.DetailsHint;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -52,7 +53,7 @@ final class SearchCommand extends ApiCommand {
             throw wrong("--spss takes a positive number: got " + spansPerSpanSet);
         }
         return new ApiRequest("api", "search")
-                .with("q", TypedQuery.completed(query))
+                .with("q", DetailsHint.addedTo(TypedQuery.completed(query)))
                 .with(times.range())
                 .with("limit", limit)
                 .with("spss", spansPerSpanSet);

@@ -39,6 +39,16 @@ final class SearchText {
                     matched(trace),
                     trace.path("rootServiceName").asText(),
                     trace.path("rootTraceName").asText());
+            JsonNode cause = trace.path("cause");
+            if (cause.isObject()) {
+                table.addLine(
+                        "  "
+                                + CauseText.of(
+                                        cause.path("serviceName").asText(),
+                                        cause.path("name").asText(),
+                                        cause.path("exceptionType").asText(),
+                                        cause.path("message").asText()));
+            }
             if (spans) {
                 for (JsonNode set : trace.path("spanSets")) {
                     addSpanSet(set, terminal, table);

@@ -7,6 +7,7 @@ import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.otlp.OtlpException;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -60,6 +61,14 @@ final class TraceCommand extends ApiCommand {
             throw new CommandFailedException("trace " + id + " was not found");
         }
         new Waterfall(terminal, out).print(TraceId.fromHex(id), new TraceTree(spans), maxSpans);
+        // A filter may have removed the cause.
+        if (query == null && spans.failed() > 0) {
+            try {
+                CauseText.of(answer.path("trace")).ifPresent(cause -> out.printf("%n%s%n", cause));
+            } catch (OtlpException e) {
+                warn("cannot determine the cause: " + e.getMessage());
+            }
+        }
         if (answer.has("message")) {
             warn(answer.get("message").asText());
         }

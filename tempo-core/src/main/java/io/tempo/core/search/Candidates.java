@@ -7,11 +7,13 @@ import io.tempo.core.columns.TraceTable.ServiceStats;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.tempopb.TraceCause;
 
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.IntFunction;
 
 /**
@@ -41,7 +43,12 @@ final class Candidates {
      *
      * @param services null for none
      */
-    record Match(List<SpanSetMatch> spanSets, ServiceStats services) {}
+    record Match(List<SpanSetMatch> spanSets, ServiceStats services, Optional<TraceCause> cause) {
+
+        Match(List<SpanSetMatch> spanSets, ServiceStats services) {
+            this(spanSets, services, Optional.empty());
+        }
+    }
 
     Candidates(TraceTable table, TopTraces result) {
         this.table = table;
@@ -166,7 +173,8 @@ final class Candidates {
                         starts[trace],
                         durations[trace],
                         match.spanSets(),
-                        match.services() == null ? Map.of() : services(match.services())));
+                        match.services() == null ? Map.of() : services(match.services()),
+                        match.cause()));
     }
 
     private static Map<String, ServiceCounts> services(ServiceStats stats) {

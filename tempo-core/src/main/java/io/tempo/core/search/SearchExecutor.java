@@ -14,9 +14,15 @@ import io.tempo.core.traceql.engine.SearchStats;
 public final class SearchExecutor implements TraceSearch {
 
     private final QueryPlan plan;
+    private final boolean withCauses;
 
     public SearchExecutor(QueryPlan plan) {
+        this(plan, false);
+    }
+
+    private SearchExecutor(QueryPlan plan, boolean withCauses) {
         this.plan = plan;
+        this.withCauses = withCauses;
     }
 
     /**
@@ -25,14 +31,16 @@ public final class SearchExecutor implements TraceSearch {
      * @throws TraceQlException if it is one that finds no spans
      */
     public static SearchExecutor of(Query query) {
-        return new SearchExecutor(QueryPlan.of(query, Dialect.REFERENCE));
+        return new SearchExecutor(
+                QueryPlan.of(query, Dialect.REFERENCE),
+                DetailsHint.isIn(query));
     }
 
     @Override
     public void evaluate(
             TraceTable table, SearchRequest request, TopTraces result, SearchStats stats) {
         if (!plan.isConstantFalse()) {
-            new TableSearch(plan, table, request, result).run(stats);
+            new TableSearch(plan, withCauses, table, request, result).run(stats);
         }
     }
 }

@@ -5,6 +5,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
@@ -13,6 +14,7 @@ import io.tempo.core.traceql.engine.TableEvaluation;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * One search in one table. For one thread.
@@ -32,6 +34,8 @@ final class TableSearch {
     private static final int ASSUMED_MATCHES = 4;
 
     private final QueryPlan plan;
+    private final boolean withCauses;
+    private final Cause causesOfTable;
     private final TraceTable table;
     private final SearchRequest request;
     private final TopTraces result;
@@ -47,8 +51,15 @@ final class TableSearch {
     private int matchesAlone;
     private long spansAlone;
 
-    TableSearch(QueryPlan plan, TraceTable table, SearchRequest request, TopTraces result) {
+    TableSearch(
+            QueryPlan plan,
+            boolean withCauses,
+            TraceTable table,
+            SearchRequest request,
+            TopTraces result) {
         this.plan = plan;
+        this.withCauses = withCauses;
+        this.causesOfTable = new Cause(table, request.cancelled());
         this.table = table;
         this.request = request;
         this.result = result;
@@ -101,11 +112,16 @@ final class TableSearch {
     private Candidates.Match match(int trace) {
         readsWholeColumns = readsWholeColumns || !isCheaperAlone();
         if (readsWholeColumns) {
-            return match(table, evaluation(), trace);
+            return match(table, evaluation(), causesOfTable, trace);
         }
         TraceTable alone = table.traceAlone(trace);
         // Candidates are within the window.
-        Candidates.Match match = match(alone, plan.evaluate(alone, 0, 0, request.cancelled()), 0);
+        Candidates.Match match =
+                match(
+                        alone,
+                        plan.evaluate(alone, 0, 0, request.cancelled()),
+                        new Cause(alone, request.cancelled()),
+                        0);
         tracesAlone++;
         matchesAlone += match == null ? 0 : 1;
         spansAlone += alone.spanCount();
@@ -121,9 +137,14 @@ final class TableSearch {
         return tracesAlone < 2 * worth && Math.min(expected, contenders - tracesAlone) <= worth;
     }
 
-    private Candidates.Match match(TraceTable source, TableEvaluation evaluated, int trace) {
+    private Candidates.Match match(
+            TraceTable source, TableEvaluation evaluated, Cause causes, int trace) {
         List<SpanSetMatch> sets = spanSets(source, request, evaluated, trace);
-        return sets == null ? null : new Candidates.Match(sets, source.serviceStats(trace));
+        if (sets == null) {
+            return null;
+        }
+        Optional<TraceCause> cause = withCauses ? causes.of(trace) : Optional.empty();
+        return new Candidates.Match(sets, source.serviceStats(trace), cause);
     }
 
     private static List<SpanSetMatch> spanSets(

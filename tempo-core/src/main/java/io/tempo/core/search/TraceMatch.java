@@ -3,6 +3,7 @@ package io.tempo.core.search;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.ServiceStats;
+import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.tempopb.TraceSearchMetadata;
 
 import java.util.ArrayList;
@@ -10,6 +11,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A trace of a search's answer, or the part of it that one table holds.
@@ -20,6 +22,7 @@ import java.util.Map;
  * @param durationNanos nanoseconds from there to the end of its latest span
  * @param spanSets what matched; empty in answers to tag searches
  * @param services counts per service of the whole stored trace; empty in answers to tag searches
+ * @param cause see {@link Cause}; empty unless the trace failed and the query asks for it
  */
 public record TraceMatch(
         TraceId traceId,
@@ -28,7 +31,20 @@ public record TraceMatch(
         long startNanos,
         long durationNanos,
         List<SpanSetMatch> spanSets,
-        Map<String, ServiceCounts> services) {
+        Map<String, ServiceCounts> services,
+        Optional<TraceCause> cause) {
+
+    /** A match without a cause. */
+    public TraceMatch(
+            TraceId traceId,
+            String rootService,
+            String rootName,
+            long startNanos,
+            long durationNanos,
+            List<SpanSetMatch> spanSets,
+            Map<String, ServiceCounts> services) {
+        this(traceId, rootService, rootName, startNanos, durationNanos, spanSets, services, Optional.empty());
+    }
 
     /** Stands for the root service of a trace whose root span has not arrived. */
     public static final String ROOT_NOT_RECEIVED = "<root span not yet received>";
@@ -58,18 +74,19 @@ public record TraceMatch(
                         ? durationNanos
                         : other.durationNanos,
                 List.copyOf(sets.values()),
-                counts);
+                counts,
+                cause.or(other::cause));
     }
 
     /** The same match with another duration. */
     public TraceMatch withDuration(long nanos) {
         return new TraceMatch(
-                traceId, rootService, rootName, startNanos, nanos, spanSets, services);
+                traceId, rootService, rootName, startNanos, nanos, spanSets, services, cause);
     }
 
     /** Memory that this takes, roughly. */
     public long memoryBytes() {
-        long bytes = 400 + 120L * services.size();
+        long bytes = 400 + 120L * services.size() + 2L * cause.map(TraceCause::getSerializedSize).orElse(0);
         for (SpanSetMatch set : spanSets) {
             bytes += set.memoryBytes();
         }
@@ -107,6 +124,7 @@ public record TraceMatch(
                                         .setSpanCount(counts.spans())
                                         .setErrorCount(counts.errors())
                                         .build()));
+        cause.ifPresent(builder::setCause);
         return builder.build();
     }
 
@@ -133,6 +151,7 @@ public record TraceMatch(
                 message.getStartTimeUnixNano(),
                 Integer.toUnsignedLong(message.getDurationMs()) * 1_000_000,
                 sets,
-                services);
+                services,
+                message.hasCause() ? Optional.of(message.getCause()) : Optional.empty());
     }
 }

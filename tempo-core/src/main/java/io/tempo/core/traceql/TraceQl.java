@@ -39,6 +39,30 @@ public final class TraceQl {
     }
 
     /**
+     * Adds a hint such as {@code sample=true} to a query, before its other hints. A text that does
+     * not parse is returned unchanged, so that the error refers to what the user wrote.
+     */
+    public static String withHint(String text, String hint) {
+        Hints hints;
+        try {
+            hints = parse(text).hints();
+        } catch (TraceQlException e) {
+            return text;
+        }
+        if (hints.list().isEmpty()) {
+            // On a new line, because the text may end in a comment.
+            return text + "\nwith (" + hint + ")";
+        }
+        Position first = hints.list().getFirst().at();
+        int lineStart = 0;
+        for (int line = 1; line < first.line(); line++) {
+            lineStart = text.indexOf('\n', lineStart) + 1;
+        }
+        int at = text.offsetByCodePoints(lineStart, first.column() - 1);
+        return text.substring(0, at) + hint + ", " + text.substring(at);
+    }
+
+    /**
      * Parses a tag name: an attribute with its scope or leading dot, or an intrinsic.
      *
      * @throws TraceQlException of kind {@code PARSE}; its columns count from 2, as if the name

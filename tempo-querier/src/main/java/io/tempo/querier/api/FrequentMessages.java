@@ -104,6 +104,11 @@ final class FrequentMessages {
             name(out, empty, "serviceStats");
             services(out, trace.getServiceStatsMap());
         }
+        if (trace.hasCause()) {
+            name(out, empty, "cause");
+            ProtoJson.anyMessage(out, trace.getCause());
+        }
+        unsigned(out, empty, "durationNanos", trace.getDurationNanos());
         out.append('}');
     }
 

@@ -1,9 +1,12 @@
 package io.tempo.querier.api;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.util.RawValue;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.common.QueryParamsBuilder;
 
+import io.tempo.core.search.DetailsHint;
 import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.querier.frontend.Caller;
@@ -11,6 +14,7 @@ import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.api.diff.TraceComparison;
 import io.tempo.querier.api.mcp.Documents;
 import io.tempo.querier.api.mcp.Tool;
+import io.tempo.querier.frontend.TraceColumns;
 
 import java.time.Clock;
 import java.time.DateTimeException;
@@ -65,7 +69,8 @@ final class McpTools {
                 new Tool<>(
                         "traceql-search",
                         "Finds traces with a TraceQL query. Gives the newest that match, each with"
-                                + " some of the spans that matched.",
+                                + " some of the spans that matched, and if it failed with its cause:"
+                                + " the deepest failed span.",
                         List.of(
                                 Tool.Argument.required(
                                         QUERY, "TraceQL, such as { status = error }"),
@@ -100,7 +105,8 @@ final class McpTools {
         tools.add(
                 new Tool<>(
                         "get-trace",
-                        "Gives a whole trace by its id: all spans with their attributes.",
+                        "Gives a whole trace by its id: all spans with their attributes, and the"
+                                + " cause if it failed.",
                         List.of(Tool.Argument.required("trace_id", "up to 32 hexadecimal digits")),
                         this::trace));
         tools.add(
@@ -217,7 +223,7 @@ final class McpTools {
         }
         Instant end = time(arguments, END, clock.instant());
         Instant start = time(arguments, START, end.minus(DEFAULT_WINDOW));
-        QueryParamsBuilder parameters = QueryParams.builder().add("q", query);
+        QueryParamsBuilder parameters = QueryParams.builder().add("q", DetailsHint.addedTo(query));
         parameters.add(START, Long.toString(start.getEpochSecond()));
         // The window is of whole seconds, and its end is within it.
         parameters.add(END, Long.toString(end.getEpochSecond()));
@@ -271,7 +277,11 @@ final class McpTools {
                                     ? ""
                                     : ": " + response.getMessage()));
         }
-        return Tool.Content.json("trace", LlmFormat.trace(response).toString());
+        ObjectNode answer = LlmFormat.trace(response);
+        TraceColumns.causeOf(response.getTrace().toByteArray())
+                .ifPresent(
+                        cause -> answer.putRawValue("cause", new RawValue(ProtoJson.print(cause))));
+        return Tool.Content.json("trace", answer.toString());
     }
 
     private static Tool.Argument sideTime(String name) {

@@ -6,9 +6,11 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.search.DetailsHint;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.SearchMetrics;
 import io.tempo.core.tempopb.SearchResponse;
+import io.tempo.core.tempopb.TraceSearchMetadata;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.Explanation;
@@ -60,7 +62,7 @@ final class SearchApi {
                         caller,
                         PartialAnswers.unwanted(),
                         Explanation.NONE);
-        Reply<SearchResponse> reply = reply(answer, caller);
+        Reply<SearchResponse> reply = reply(answer, search, caller);
         return search.cursor().isEmpty()
                 ? format.response(reply)
                 : format.response(reply, SearchParameters.CURSOR, "\"" + answer.moment() + '"');
@@ -71,7 +73,7 @@ final class SearchApi {
             Parameters parameters, Caller caller, PartialAnswers<SearchResponse> partial)
             throws ApiException, InterruptedException {
         SearchParameters search = parse(parameters, caller);
-        return reply(search(search, task(search), caller, partial, Explanation.NONE), caller);
+        return reply(search(search, task(search), caller, partial, Explanation.NONE), search, caller);
     }
 
     /** Answers, and reports what was looked at. */
@@ -81,7 +83,7 @@ final class SearchApi {
         SearchTask task = task(search);
         QueryReport report = new QueryReport(task.startNanos(), task.endNanos());
         Reply<SearchResponse> reply =
-                reply(search(search, task, caller, PartialAnswers.unwanted(), report), caller);
+                reply(search(search, task, caller, PartialAnswers.unwanted(), report), search, caller);
         List<String> settings =
                 List.of(
                         "at most "
@@ -112,9 +114,10 @@ final class SearchApi {
                 clock.instant());
     }
 
-    private Reply<SearchResponse> reply(SearchAnswer answer, Caller caller) {
+    private Reply<SearchResponse> reply(
+            SearchAnswer answer, SearchParameters search, Caller caller) {
         return new Reply<>(
-                message(answer, limits.apply(caller.first())), answer.work().unreadable());
+                message(answer, search, limits.apply(caller.first())), answer.work().unreadable());
     }
 
     private SearchAnswer search(
@@ -133,7 +136,7 @@ final class SearchApi {
                         timeout(),
                         explanation);
         return frontend.search(
-                query, task, soFar -> partial.changed(() -> message(soFar.get(), limit)));
+                query, task, soFar -> partial.changed(() -> message(soFar.get(), search, limit)));
     }
 
     private Duration timeout() {
@@ -165,10 +168,16 @@ final class SearchApi {
         return duration.map(Duration::toNanos).orElse(0L);
     }
 
-    private static SearchResponse message(SearchAnswer answer, QueryLimits limit) {
+    private static SearchResponse message(
+            SearchAnswer answer, SearchParameters search, QueryLimits limit) {
+        boolean details = search.query().map(TraceQl::parse).filter(DetailsHint::isIn).isPresent();
         SearchResponse.Builder response = SearchResponse.newBuilder();
         for (TraceMatch match : answer.traces()) {
-            response.addTraces(match.toProto(limit.leftPadTraceIds()));
+            TraceSearchMetadata trace = match.toProto(limit.leftPadTraceIds());
+            response.addTraces(
+                    details
+                            ? trace.toBuilder().setDurationNanos(match.durationNanos()).build()
+                            : trace);
         }
         return response.setMetrics(metrics(answer.work())).build();
     }

@@ -3,10 +3,15 @@ package io.tempo.querier.frontend;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
+import io.tempo.core.columns.SpanTable;
 import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.search.Cause;
+import io.tempo.core.tempopb.TraceCause;
+
+import java.util.Optional;
 
 /** Turns traces that were put together into columns, so that queries can be asked of them. */
 public final class TraceColumns {
@@ -15,7 +20,16 @@ public final class TraceColumns {
 
     /** A trace as columns, its spans in the order of the trace. */
     public static SpanColumns of(TracesData trace) {
-        byte[] bytes = trace.toByteArray();
+        return of(trace.toByteArray());
+    }
+
+    /** The {@link Cause} of one trace, which is given as valid OTLP protobuf. */
+    public static Optional<TraceCause> causeOf(byte[] trace) {
+        SpanTable table = new SpanTable(of(trace));
+        return table.traceCount() == 0 ? Optional.empty() : new Cause(table, () -> false).of(0);
+    }
+
+    private static SpanColumns of(byte[] bytes) {
         SpanColumnsBuilder builder = new SpanColumnsBuilder();
         OtlpColumnAppender appender = new OtlpColumnAppender(builder, 0);
         try {
