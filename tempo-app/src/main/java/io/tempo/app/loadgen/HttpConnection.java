@@ -74,7 +74,13 @@ final class HttpConnection implements LoadGenerator.Connection {
         if (status.startsWith("HTTP/1.1 200")) {
             return Answer.taken(body);
         }
-        return Answer.refused(status + ": " + new String(body, StandardCharsets.UTF_8), retryAfter);
+        String advice =
+                status.startsWith("HTTP/1.1 404")
+                        ? " (this port is no OTLP/HTTP receiver, which usually has port 4318;"
+                                + " for a gRPC receiver, usually 4317, add --protocol=grpc)"
+                        : "";
+        String message = new String(body, StandardCharsets.UTF_8).strip().replace('\n', ' ');
+        return Answer.refused(status + ": " + message + advice, retryAfter);
     }
 
     private String line() throws IOException {

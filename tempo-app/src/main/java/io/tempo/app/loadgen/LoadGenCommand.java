@@ -81,7 +81,7 @@ public final class LoadGenCommand implements Callable<Integer> {
             names = "--traces-per-request",
             description =
                     "traces in a request (default: 50, fewer if they would have more than 8000"
-                            + " spans)")
+                            + " spans, or a twentieth of --spans)")
     private Integer givenTracesPerRequest;
 
     private int tracesPerRequest;
@@ -127,7 +127,8 @@ public final class LoadGenCommand implements Callable<Integer> {
                 givenTracesPerRequest != null
                         ? givenTracesPerRequest
                         : Math.clamp(
-                                MAX_DEFAULT_SPANS / Math.max(1, spansPerTrace),
+                                // Small requests for few spans, so that the total is close.
+                                Math.min(MAX_DEFAULT_SPANS, spans / 20) / Math.max(1, spansPerTrace),
                                 1,
                                 LoadShape.DEFAULT_TRACES_PER_REQUEST);
         if (connections < 1 || connections > 10_000) {

@@ -118,6 +118,9 @@ final class LoadGenerator {
                 String tenant = shape.tenant(settings.tenant(), number, settings.tenants());
                 LoadRequest request = new LoadRequest(source, number, tenant, shape.isCompressed());
                 long before = claimedSpans.getAndAdd(request.spans());
+                if (before >= settings.spans()) {
+                    break; // other connections sent the rest while this request was built
+                }
                 pace(startNanos, before);
                 long sent = System.nanoTime();
                 if (sendUntilTaken(connection, request)) {

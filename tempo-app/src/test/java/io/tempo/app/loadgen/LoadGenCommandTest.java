@@ -58,6 +58,23 @@ final class LoadGenCommandTest {
                             "--spans-per-trace=20000");
             assertThat(out.toString()).contains("failed requests 0");
             assertThat(status).isZero();
+
+            out.getBuffer().setLength(0);
+            run("--endpoint", "localhost:" + server.activeLocalPort(), "--spans=1000");
+            assertThat(out.toString()).containsPattern("^spans 10\\d\\d,");
+        }
+    }
+
+    @Test
+    void namesTheOtherProtocolIfThePortHasNoHttpReceiver() {
+        try (Server server =
+                Server.builder()
+                        .http(0)
+                        .service("/", (ctx, request) -> HttpResponse.of(HttpStatus.OK))
+                        .build()) {
+            server.start().join();
+            run("--endpoint", "localhost:" + server.activeLocalPort(), "--spans=1");
+            assertThat(out.toString()).contains("--protocol=grpc");
         }
     }
 
