@@ -1,4 +1,4 @@
-import { conditionsOf, narrowed, traceIdIn, understood } from '../../main/ui/query/conditions';
+import { conditionsOf, narrowed, traceIdIn } from '../../main/ui/query/conditions';
 import { equal, test } from './testing';
 
 const FAILED = { field: 'status', operator: '=', value: 'error' };
@@ -10,7 +10,7 @@ test('a filter of conditions is read and written', () => {
     { field: 'name', operator: '=', value: '"a && b"' },
     { field: 'span."with blank"', operator: '>=', value: '1.5' },
   ]);
-  for (const more of ['{ a = 1 || b = 2 }', '{ a = 1 } | rate()', '{ a = 1 && }', '{ (a = 1) }', '{ a = b }', '{ a = 1', 'a = 1']) {
+  for (const more of ['{ a = 1 || b = 2 }', '{ a = 1 } | rate()', '{ a = 1 && }', '{ (a = 1) || b = 2 }', '{ (a = 1 }', '{ (a) } && { (b) }', '{ a = b }', '{ a = 1', 'a = 1']) {
     equal([more, conditionsOf(more)], [more, undefined]);
   }
 });
@@ -29,11 +29,8 @@ test('a condition is added where it narrows the spans', () => {
   }
 });
 
-test('plain words become a query', () => {
-  equal(understood(' {status=error} '), '{status=error}');
-  equal(understood('status = error'), '{ status = error }');
-  equal(understood('get /cart'), '{ name =~ "(?i).*get.*/cart.*" || resource.service.name =~ "(?i).*get.*/cart.*" }');
-  equal(understood('a.b(c)'), '{ name =~ "(?i).*a\\\\.b\\\\(c\\\\).*" || resource.service.name =~ "(?i).*a\\\\.b\\\\(c\\\\).*" }');
+test('words and parentheses are conditions, too', () => {
+  equal(narrowed('{ "a b" && (x = 1 || (y = 2 && z = 3)) }', FAILED), '{ "a b" && (x = 1 || (y = 2 && z = 3)) && status = error }');
 });
 
 test('a trace id is known in what people copy', () => {

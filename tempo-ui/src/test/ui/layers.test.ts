@@ -1,4 +1,4 @@
-import { layOut, type Arrow } from '../../main/ui/views/layers';
+import { layOut, pack, type Arrow } from '../../main/ui/views/layers';
 import { equal, test } from './testing';
 
 const arrows = (text: string): Arrow[] => text.split(' ').map((pair) => ({ from: pair[0]!, to: pair[1]! }));
@@ -28,4 +28,10 @@ test('no row is empty between services that have nothing to do with each other',
   const rows = [...nodes.values()].map(({ row }) => row).sort((a, b) => a - b);
   equal(rows[0], 0);
   equal(rows.every((row, i) => i === 0 || row - rows[i - 1]! <= 1), true);
+});
+
+test('two hundred services get a place each in a grid, also if they call each other in a circle', () => {
+  const names = Array.from({ length: 200 }, (_, i) => `s${i}`);
+  const { nodes, columns, rows } = pack(names, names.map((from, i) => ({ from, to: names[(i + 1) % 200]! })));
+  equal([new Set([...nodes.values()].map(({ column, row }) => `${column} ${row}`)).size, columns, rows], [200, 10, 20]);
 });

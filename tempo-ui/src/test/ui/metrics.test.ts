@@ -47,7 +47,7 @@ test('fields are ranked by how far their shares differ', () => {
     counted('baseline', 'kind', 'client', 100),
   ]);
   equal([selected, others], [10, 100]);
-  equal(differences, [
+  equal(differences.map(({ evidence, hasMore, ...rest }) => rest), [
     {
       field: 'kind',
       distance: 1,
@@ -58,4 +58,11 @@ test('fields are ranked by how far their shares differ', () => {
     },
     { field: 'span."with blank"', distance: 0.5, values: [{ text: 'x', literal: '"x"', selected: 0.5, others: 0 }] },
   ]);
+});
+
+test('a value that many selected spans share outranks ids, which differ by chance', () => {
+  const ids = Array.from({ length: 40 }, (_, i) => counted(i < 20 ? 'selection' : 'baseline', 'span.id', `id-${i}`, 1));
+  const totals = ['span.id', 'span.qty'].flatMap((key) => [counted('selection_total', key, 'nil', 20), counted('baseline_total', key, 'nil', 20)]);
+  const quantities = [counted('selection', 'span.qty', '0', 10), counted('selection', 'span.qty', '1', 10), counted('baseline', 'span.qty', '1', 20)];
+  equal(comparisonOf([...ids, ...totals, ...quantities]).differences.map(({ field }) => field), ['span.qty', 'span.id']);
 });

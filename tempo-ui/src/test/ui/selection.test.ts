@@ -1,37 +1,27 @@
 import { durationLiteral, zoomed } from '../../main/ui/query/selection';
-import { cellsOf, newestStep } from '../../main/ui/views/density';
+import { cellsOf } from '../../main/ui/views/density';
 import { equal, test } from './testing';
 
 const SLOW = { from: 0, to: 1, over: 2 ** 28, upTo: 2 ** 29 };
 
 test('a selection narrows the durations of a query', () => {
-  equal(zoomed('', 'duration', SLOW), '{ duration > 268ms && duration <= 537ms }');
+  equal(zoomed('', 'duration', SLOW), '{ duration > 268.435456ms && duration <= 536.870912ms }');
   equal(zoomed('{ name = "a" && duration >= 100ms }', 'duration', { from: 0, to: 1, over: 2e9 }), '{ name = "a" && duration > 2s }');
   equal(zoomed('{ duration >= 1s }', 'duration', { from: 0, to: 1 }), '{ duration >= 1s }');
-  equal(zoomed('{ a = 1 } >> { b = 2 }', 'duration', SLOW), '{ a = 1 } >> { b = 2 } | { duration > 268ms && duration <= 537ms }');
-  equal([1, 4096, 1.5e6, 2 ** 30, 7.2e12].map(durationLiteral), ['1ns', '4.1us', '1.5ms', '1.07s', '7200s']);
+  equal(zoomed('{ a = 1 } >> { b = 2 }', 'duration', SLOW), '{ a = 1 } >> { b = 2 } | { duration > 268.435456ms && duration <= 536.870912ms }');
+  equal([1, 4096, 1.5e6, 2 ** 30, 7.2e12].map(durationLiteral), ['1ns', '4.096us', '1.5ms', '1.073741824s', '7200s']);
 });
 
 test('a histogram becomes cells of time and duration', () => {
-  const series = (bucket: number, status: string, ...samples: [number, number][]) => ({
-    labels: [
-      { key: '__bucket', value: { doubleValue: bucket / 1e9 } },
-      { key: 'status', value: { stringValue: status } },
-    ],
+  const series = (bucket: number, ...samples: [number, number][]) => ({
+    labels: [{ key: '__bucket', value: { doubleValue: bucket / 1e9 } }],
     samples: samples.map(([second, value]) => ({ timestampMs: String(second * 1000), value })),
   });
-  const newest = { ...series(2 ** 21, 'ok'), value: 4 };
-  const { times, durations, cells } = cellsOf([series(2 ** 20, 'ok', [60, 9], [120, 2], [180, 0]), series(2 ** 20, 'error', [120, 1])], [newest], { start: 70, end: 190 }, 60);
+  const { times, durations, cells } = cellsOf([series(2 ** 20, [60, 9], [120, 3], [180, 0]), series(2 ** 21, [190, 4])], [series(2 ** 20, [120, 1])], { start: 70, end: 190 }, 60);
   equal(times, [70_000, 120_000, 180_000, 190_000]);
   equal([durations[0], durations.at(-1)], [2 ** 17, 2 ** 23]);
   equal(cells, [
     { column: 0, row: 2, spans: 3, failed: 1 },
     { column: 2, row: 3, spans: 4, failed: 0 },
   ]);
-});
-
-test('the newest step of a range is counted apart, also if the range ends with it', () => {
-  equal(newestStep({ start: 70, end: 190 }, 60), 180);
-  equal(newestStep({ start: 70, end: 180 }, 60), 120);
-  equal(newestStep({ start: 170, end: 175 }, 60), 170);
 });

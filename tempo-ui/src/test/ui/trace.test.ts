@@ -1,18 +1,22 @@
+import { annotationsOf } from '../../main/ui/trace/annotations';
+import { causeIn } from '../../main/ui/trace/cause';
 import { aligned } from '../../main/ui/trace/clocks';
 import { changeOf, compared } from '../../main/ui/trace/comparison';
-import { idOf, nameOf, placeOf, type Trace } from '../../main/ui/trace/model';
-import { outlineOf } from '../../main/ui/trace/otlp';
+import { flameOf } from '../../main/ui/trace/flame';
+import { conversationOf } from '../../main/ui/trace/genAi';
+import { errorsIn, idOf, nameOf, placeOf, type Trace } from '../../main/ui/trace/model';
+import { outlineOf, type Details } from '../../main/ui/trace/otlp';
 import { foldingOf, foldingText, revealing, rowsOf, turned } from '../../main/ui/trace/rows';
 import { treeOf } from '../../main/ui/trace/tree';
 import { equal, test } from './testing';
 
-/** A trace of spans written as `id parent from length service kind name`; without another name, theirs is the id. */
+/** A trace of spans written as `id parent from length service kind name`; without another name, theirs is the id. A seventh word marks a failure. */
 function traceOf(...lines: string[]): Trace {
   const spans = lines.map((line) => line.split(' '));
   return treeOf(
     outlineOf(
       {
-        resourceSpans: spans.map(([id, parent, from, length, service = 'shop', kind = '3', name = id]) => ({
+        resourceSpans: spans.map(([id, parent, from, length, service = 'shop', kind = '3', name = id, failed]) => ({
           resource: { attributes: [{ key: 'service.name', value: { stringValue: service } }] },
           scopeSpans: [
             {
@@ -22,6 +26,7 @@ function traceOf(...lines: string[]): Trace {
                   spanId: id!.padStart(16, '0'),
                   parentSpanId: parent === '-' ? '' : parent!.padStart(16, '0'),
                   name,
+                  status: { code: failed ? 2 : 0 },
                   kind: Number(kind),
                   startTimeUnixNano: String(1000 + Number(from)),
                   endTimeUnixNano: String(1000 + Number(from) + Number(length)),
@@ -56,6 +61,8 @@ test('the critical path is what a trace waited for', () => {
   equal(path(traceOf('a - 0 100', 'b a 10 50', 'c a 10 80', 'd a 92 4', 'e c 20 90')), ['a 96-100', 'a 90-92', 'a 0-10', 'c 10-20', 'e 20-90', 'd 92-96']);
   // Two that follow each other, though clocks of milliseconds overlap them.
   equal(path(traceOf('a - 0 2000', 'b a 0 1001', 'c a 1000 1000')), ['b 0-1000', 'c 1000-2000']);
+  // The parent of b is missing.
+  equal(path(traceOf('a - 0 100', 'b 9 60 80')), ['a 0-100']);
 });
 
 test('rows are folded by rule and by hand', () => {
@@ -96,4 +103,36 @@ test('two traces become one tree', () => {
   equal(idOf(both.trace, 5), '4'.padStart(16, '0'));
   const [cause] = both.causes;
   equal([both.trace.texts[cause!.name], cause!.by], ['b', 60]);
+});
+
+test('the cause is the deepest error, and is not folded away with its siblings', () => {
+  const trace = traceOf('a - 0 99 web 2 a !', 'b a 1 5 web 3 early !', 'c a 10 50', 'e c 30 5 db 3 late !', 'd c 20 5 db 3 deep !');
+  equal(nameOf(trace, causeIn(trace, errorsIn(trace))), 'deep');
+  const reads = Array.from({ length: 25 }, (_, i) => `${i + 100} a ${2 * i} 1 db 3 read`);
+  equal(shown(traceOf('a - 0 99', ...reads, 'c 112 24 1 db 3 lock !')), ['a', '.12×read', '.read', '..lock', '.12×read']);
+});
+
+test('a flame graph merges equal calls, and makes room for parallel ones', () => {
+  const trace = traceOf('a - 0 100', 'b a 0 60 db 3 read', 'c a 0 60 db 3 read', 'd a 60 40 db 3 write', 'e d 60 10');
+  const frames = (focus: number) => flameOf(trace, focus).map(({ place, spans, total, left, width }) => `${spans}×${nameOf(trace, place)} ${total} ${left}+${width}`);
+  equal(frames(-1), ['1×a 100 0+1', '2×read 120 0+0.75', '1×write 40 0.75+0.25', '1×e 10 0.75+0.0625']);
+  equal(frames(placeOf(trace, 'd')), ['1×a 100 0+1', '1×write 40 0+1', '1×e 10 0+0.25']);
+});
+
+function detailsWith(values: Record<string, string>): Details {
+  return { id: '', kind: 3, message: '', attributes: Object.entries(values).map(([key, stringValue]) => ({ key, value: { stringValue } })), events: [], links: [], resource: [], scope: '' };
+}
+
+test('tokens that an agent repeats are counted once', () => {
+  const tokens = ['30', '10', '20'];
+  const { genAi } = annotationsOf(traceOf('a - 0 9', 'b a 1 1', 'c a 2 1'), (place) => detailsWith({ 'gen_ai.usage.input_tokens': tokens[place]! }));
+  equal([genAi.calls, genAi.input], [2, 30]);
+});
+
+test('conversations are read in the current and in older forms, also if they are cut', () => {
+  const lines = (values: Record<string, string>) => conversationOf(detailsWith(values)).map(({ role, parts }) => `${role}: ${parts.map(({ label, text }) => [label, text].filter(Boolean).join(' ')).join()}`);
+  equal(lines({ 'gen_ai.output.messages': '[{"role":"assistant","parts":[{"type":"tool_call","name":"find","arguments":{"id":7}}]}]' }), ['assistant: calls find {"id":7}']);
+  equal(lines({ 'gen_ai.prompt.0.role': 'user', 'gen_ai.prompt.0.content': 'Hi', 'gen_ai.completion.0.content': 'Hello' }), ['user: Hi', 'assistant: Hello']);
+  equal(lines({ 'gen_ai.input.messages': '[{"role":"user","content":"Hi"},null]' }), ['user: Hi', 'unknown: ']);
+  equal(lines({ 'gen_ai.input.messages': '[{"role":"us' }), ['input: [{"role":"us']);
 });

@@ -8,6 +8,8 @@ export interface Place {
   length: number;
 }
 
+const NO_ANSWER = 'The server does not answer. Is it running, and are you still signed in?';
+
 /** An answer that says why there is no result, and for a mistake in a query where it is. */
 export class ApiError extends Error {
   constructor(
@@ -16,6 +18,11 @@ export class ApiError extends Error {
     readonly place?: Place,
   ) {
     super(message);
+  }
+
+  /** Whether the same request may succeed later. */
+  get isTemporary(): boolean {
+    return this.message === NO_ANSWER || this.status >= 429;
   }
 
   /** Whether the server wants to know whose data to show. */
@@ -75,7 +82,7 @@ export async function send(address: string, options: RequestInit = {}): Promise<
     if (options.signal?.aborted) {
       throw failure;
     }
-    throw new ApiError(0, 'The server does not answer. Is it running, and are you still signed in?');
+    throw new ApiError(0, NO_ANSWER);
   }
 }
 

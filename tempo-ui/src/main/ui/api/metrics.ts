@@ -1,6 +1,8 @@
+import { reportPartial } from '../state/partial';
 import type { Range } from '../state/range';
 import { askJson } from './client';
 import { literalOf, textOf, type Attribute } from './values';
+import { forServer } from './words';
 
 export interface Exemplar {
   labels?: Attribute[];
@@ -30,9 +32,48 @@ export type Unit = 'seconds' | 'nanoseconds' | 'per second' | 'count' | 'share';
 const ROUND = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];
 const MOST_STEPS = 90;
 
-/** Series over time, in steps of a round length. */
-export function seriesOf(query: string, range: Range, signal?: AbortSignal, step = stepOf(range)): Promise<MetricsAnswer> {
-  return askJson<MetricsAnswer>('api/metrics/query_range', { q: query, ...range, step }, signal);
+async function askMetrics(route: 'query' | 'query_range', parameters: Record<string, string | number>, signal?: AbortSignal): Promise<MetricsAnswer> {
+  const answer = await askJson<MetricsAnswer>(`api/metrics/${route}`, parameters, signal);
+  if (answer.message) {
+    reportPartial(answer.message);
+  }
+  return answer;
+}
+
+/**
+ * Series over exactly a range, in steps of a round length. The server rounds the start down and leaves out a step that is not over, so the partial
+ * steps at both ends are asked for separately.
+ */
+export async function seriesOf(query: string, range: Range, signal?: AbortSignal, step = stepOf(range)): Promise<MetricsAnswer> {
+  const q = await forServer(query, range);
+  const first = Math.min(range.end, Math.ceil(range.start / step) * step);
+  const last = Math.max(first, (Math.ceil(Math.min(range.end, Date.now() / 1000) / step) - 1) * step);
+  const partial = async (start: number, end: number, at: number): Promise<MetricsAnswer> => {
+    const answer = end > start ? await askMetrics('query', { q, start, end }, signal) : {};
+    return { series: answer.series?.filter(({ value }) => Number(value)).map(({ labels, value }) => ({ labels, samples: [{ timestampMs: String(at * 1000), value }] })) };
+  };
+  const whole = async (): Promise<MetricsAnswer> => {
+    const answer = last > first ? await askMetrics('query_range', { q, start: first, end: last, step }, signal) : {};
+    return { series: answer.series?.map((one) => ({ ...one, samples: one.samples?.filter(({ timestampMs }) => Number(timestampMs) > first * 1000) })) };
+  };
+  return joined(await Promise.all([partial(range.start, first, first), whole(), partial(last, range.end, Math.min(range.end, last + step))]));
+}
+
+/** Joins answers for consecutive times. */
+function joined(answers: MetricsAnswer[]): MetricsAnswer {
+  const all = new Map<string, Series>();
+  for (const { labels, samples = [], exemplars = [] } of answers.flatMap(({ series }) => series ?? [])) {
+    const key = JSON.stringify(labels?.filter((label) => label.key !== '__name__') ?? []);
+    const before = all.get(key);
+    all.set(key, { labels, samples: [...(before?.samples ?? []), ...samples], exemplars: [...(before?.exemplars ?? []), ...exemplars] });
+  }
+  return { series: [...all.values()] };
+}
+
+/** The part of a range whose steps have values; undefined if none has. */
+export function occupied(series: Series[], range: Range, step = stepOf(range)): Range | undefined {
+  const ends = series.flatMap(({ samples = [] }) => samples.filter(({ value }) => Number(value)).map(({ timestampMs }) => Number(timestampMs) / 1000)).sort((a, b) => a - b);
+  return ends.length === 0 ? undefined : { start: Math.max(range.start, (Math.ceil(ends[0]! / step) - 1) * step), end: ends.at(-1)! };
 }
 
 /** Seconds of a step in the series of a range. */
@@ -42,7 +83,12 @@ export function stepOf({ start, end }: Range): number {
 
 /** One value for each series, for the whole of a range. */
 export async function valuesOf(query: string, range: Range, signal?: AbortSignal): Promise<Series[]> {
-  return (await askJson<MetricsAnswer>('api/metrics/query', { q: query, ...range }, signal)).series ?? [];
+  return (await askMetrics('query', { q: await forServer(query, range), ...range }, signal)).series ?? [];
+}
+
+/** The number of spans that a query selects in a range. */
+export async function countOf(spans: string, range: Range, signal?: AbortSignal, hints = ''): Promise<number> {
+  return Math.round(Number((await valuesOf(`${spans} | count_over_time() ${hints}`, range, signal))[0]?.value ?? 0));
 }
 
 export function labelOf(series: { labels?: Attribute[] }, key: string): string | undefined {

@@ -2,6 +2,7 @@ import type { Range } from '../state/range';
 import { ApiError, askJson } from './client';
 import { stream } from './stream';
 import type { Attribute } from './values';
+import { forServer } from './words';
 
 export interface FoundSpan {
   spanID: string;
@@ -11,12 +12,24 @@ export interface FoundSpan {
   attributes?: Attribute[];
 }
 
+/** The deepest failed span of a trace. */
+export interface Cause {
+  spanID: string;
+  serviceName?: string;
+  name?: string;
+  exceptionType?: string;
+  message?: string;
+}
+
 export interface FoundTrace {
   traceID: string;
   rootServiceName?: string;
   rootTraceName?: string;
   startTimeUnixNano: string;
   durationMs?: number;
+  /** This and the cause are there with the hint `details=true`. */
+  durationNanos?: string;
+  cause?: Cause;
   /** Several if the query has groups; the attributes say of which, and what it computes of their spans. */
   spanSets?: { spans?: FoundSpan[]; matched?: number; attributes?: Attribute[] }[];
   serviceStats?: Record<string, { spanCount?: number; errorCount?: number }>;
@@ -37,7 +50,8 @@ let streams = true;
 
 /** Searches, and gives the answer as it grows; each time the whole of it. */
 export async function* search(request: SearchRequest, signal: AbortSignal): AsyncGenerator<SearchAnswer> {
-  const { query, range, limit } = request;
+  const { range, limit } = request;
+  const query = await forServer(request.query, range);
   if (streams) {
     const found = new Map<string, FoundTrace>();
     let last: SearchAnswer = {};
@@ -59,4 +73,9 @@ export async function* search(request: SearchRequest, signal: AbortSignal): Asyn
   const answer = await askJson<SearchAnswer>('api/search', { q: query, limit, ...range }, signal);
   streams = false; // not while the whole server was away
   yield answer;
+}
+
+/** Searches without intermediate answers. */
+export async function tracesOf({ query, range, limit }: SearchRequest, signal: AbortSignal): Promise<FoundTrace[]> {
+  return (await askJson<SearchAnswer>('api/search', { q: await forServer(query, range), limit, ...range }, signal)).traces ?? [];
 }

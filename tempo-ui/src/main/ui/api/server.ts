@@ -12,6 +12,8 @@ export interface ServerSettings {
   links: { title: string; url: string }[];
   /** The longest times that queries may cover; 0 for any. */
   limits: { searchSeconds: number; metricsSeconds: number };
+  /** The file systems of the server's local folders. */
+  disks?: { use: string; totalBytes: number; usableBytes: number }[];
 }
 
 const NONE: ServerSettings = { links: [], limits: { searchSeconds: 0, metricsSeconds: 0 } };

@@ -1,4 +1,5 @@
 import type { Range } from '../state/range';
+import { currentView } from '../state/url';
 import { askJson } from './client';
 import { containing } from './values';
 
@@ -16,10 +17,13 @@ const remembered = new Map<string, { until: number; answer: Promise<string[]> }>
 
 /** Names of fields as TraceQL writes them, on spans that match what is typed so far. */
 export function fieldNames(query: string, range: Range): Promise<string[]> {
-  return remember(`names ${query} ${minutes(range)}`, async () => {
-    const { scopes } = await askJson<TagNames>('api/v2/search/tags', { q: query, ...range });
-    return (scopes ?? []).flatMap(({ name, tags }) => (tags ?? []).map((tag) => (SCOPES.includes(name) ? fieldName(name, tag) : tag)));
-  });
+  return remember(`names ${query} ${minutes(range)}`, () => askFieldNames(query, range));
+}
+
+/** Like {@link fieldNames}, but without the cache, and a failure is thrown. */
+export async function askFieldNames(query: string, range: Range): Promise<string[]> {
+  const { scopes } = await askJson<TagNames>('api/v2/search/tags', { q: query, ...range });
+  return (scopes ?? []).flatMap(({ name, tags }) => (tags ?? []).map((tag) => (SCOPES.includes(name) ? fieldName(name, tag) : tag)));
 }
 
 /** Values of a field as TraceQL writes them, on spans that match. If there are too many, those with what is typed. */
@@ -48,7 +52,8 @@ function minutes(range: Range): string {
   return `${Math.round(range.start / 60)}-${Math.round(range.end / 60)}`;
 }
 
-function remember(key: string, load: () => Promise<string[]>): Promise<string[]> {
+function remember(request: string, load: () => Promise<string[]>): Promise<string[]> {
+  const key = `${currentView().tenant} ${request}`;
   const now = Date.now();
   for (const [old, { until }] of remembered) {
     if (until < now) {

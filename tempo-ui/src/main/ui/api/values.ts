@@ -14,13 +14,18 @@ export interface Attribute {
   value?: Value;
 }
 
-/** A value as text for people. */
+/** A value as text for people; lists and maps as JSON. */
 export function textOf(value: Value | undefined): string {
-  if (value?.stringValue !== undefined) {
-    return value.stringValue;
+  if (value?.arrayValue || value?.kvlistValue) {
+    return jsonOf(value);
   }
-  const plain = plainOf(value);
-  return typeof plain === 'object' ? JSON.stringify(plain) : String(plain);
+  return String(value?.stringValue ?? value?.intValue ?? value?.doubleValue ?? value?.boolValue ?? value?.bytesValue ?? '');
+}
+
+/** The text of the last attribute with a key; undefined if there is none. */
+export function textAt(attributes: Attribute[] | undefined, key: string): string | undefined {
+  const attribute = attributes?.findLast((one) => one.key === key);
+  return attribute && textOf(attribute.value);
 }
 
 /** A value as TraceQL writes it; undefined for lists and the like, which cannot be compared. */
@@ -32,20 +37,26 @@ export function literalOf(value: Value | undefined): string | undefined {
   return scalar === undefined ? undefined : String(scalar);
 }
 
-/** A pattern for texts that contain these words in this order, as TraceQL writes it. */
-export function containing(words: string): string {
+/**
+ * A pattern for texts that contain these words in this order, as TraceQL writes it.
+ *
+ * @param wholeNumbers whether a number at either end must not be part of a longer one
+ */
+export function containing(words: string, wholeNumbers = false): string {
   const quoted = words.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(/\s+/g, '.*');
-  return JSON.stringify(`(?i).*${quoted}.*`);
+  const [before, after] = [wholeNumbers && /^\d/.test(words) ? '.*\\b' : '.*', wholeNumbers && /\d$/.test(words) ? '(\\D.*)?' : '.*'];
+  return JSON.stringify(`(?i)${before}${quoted}${after}`);
 }
 
-function plainOf(value: Value | undefined): unknown {
+/** Written by hand, because a number of JavaScript cannot hold every 64-bit integer. */
+function jsonOf(value: Value | undefined): string {
   if (value?.arrayValue) {
-    return (value.arrayValue.values ?? []).map(plainOf);
+    return `[${(value.arrayValue.values ?? []).map(jsonOf).join(',')}]`;
   }
   if (value?.kvlistValue) {
-    return Object.fromEntries((value.kvlistValue.values ?? []).map((entry) => [entry.key, plainOf(entry.value)]));
+    return `{${(value.kvlistValue.values ?? []).map((entry) => `${JSON.stringify(entry.key)}:${jsonOf(entry.value)}`).join(',')}}`;
   }
-  return value?.stringValue ?? value?.intValue ?? value?.doubleValue ?? value?.boolValue ?? value?.bytesValue ?? '';
+  return value?.intValue === undefined ? JSON.stringify(value?.stringValue ?? value?.doubleValue ?? value?.boolValue ?? value?.bytesValue ?? null) : String(value.intValue);
 }
 
 const CONTROLS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/g;

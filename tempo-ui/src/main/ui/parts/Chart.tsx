@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import { labelOf, type Exemplar, type Series, type Unit } from '../api/metrics';
+import { labelOf, stepOf, type Exemplar, type Series, type Unit } from '../api/metrics';
 import { textOf, visible } from '../api/values';
 import type { Range } from '../state/range';
 import { change, linkTo, show } from '../state/url';
@@ -18,12 +18,16 @@ interface Props {
   /** Draws all in the colour of errors. */
   bad?: boolean;
   height?: number;
+  /** What the legend shows for the whole range, by the name of a series. Without it, the legend shows the latest step. */
+  totals?: Record<string, string>;
   onZoom?(range: Range): void;
 }
 
 interface Line {
   name: string;
   look: { class: string; style?: Record<string, string> };
+  /** Milliseconds between two samples. */
+  step: number;
   times: number[];
   values: number[];
   exemplars: Exemplar[];
@@ -41,13 +45,13 @@ const DRAGGED = 5;
  * Series over time. Dragging zooms, dots are example traces; a pointer or the arrow keys choose the time whose values the legend shows, and
  * whose example Enter opens.
  */
-export function Chart({ series, range, unit, title, bad = false, height = 190, onZoom = zoom }: Props) {
+export function Chart({ series, range, unit, title, bad = false, height = 190, totals, onZoom = zoom }: Props) {
   const { element, width } = useWidth<HTMLDivElement>();
   const [all, setAll] = useState(false);
   const [only, setOnly] = useState<string>();
   const [from, setFrom] = useState<number>();
   const at = useChosenTime();
-  const lines = useMemo(() => series.map((one, i) => lineOf(one, i, range.start * 1000)).sort((a, b) => mean(b) - mean(a)), [series, range]);
+  const lines = useMemo(() => series.map((one, i) => lineOf(one, i, range)).sort((a, b) => mean(b) - mean(a)), [series, range]);
   // What the legend hides, the chart hides, too.
   const listed = all ? lines : lines.slice(0, MOST);
   const shown = only !== undefined && listed.some((line) => line.name === only) ? listed.filter((line) => line.name === only) : listed;
@@ -89,11 +93,20 @@ export function Chart({ series, range, unit, title, bad = false, height = 190, o
     }
   };
   const values = (line: Line) => {
+    if (at === undefined && totals) {
+      return totals[line.name] ?? '–';
+    }
     const value = at === undefined ? line.values.findLast(Number.isFinite) : line.values[indexAt(line, at)];
     return value === undefined || !Number.isFinite(value) ? '–' : amount(value, unit);
   };
   const legend = (
     <ul class="legend">
+      {!totals && lines.length > 0 && <li class="hint">{at === undefined ? 'latest' : time(at)}</li>}
+      {totals && lines.length === 0 && (
+        <li>
+          <b>{totals.all}</b>
+        </li>
+      )}
       {listed.map((line) => (
         <li key={line.name}>
           {lines.length === 1 ? (
@@ -175,6 +188,7 @@ export function Chart({ series, range, unit, title, bad = false, height = 190, o
               <g class={`series ${bad ? 'bad' : line.look.class}`} style={line.look.style} key={line.name}>
                 {shown.length === 1 && <path class="below" d={areaOf(line, x, y)} />}
                 <path class="line" d={pathOf(line, x, y)} />
+                {runs(line).map(([i, next]) => next === undefined && <circle class="here" cx={x(line.times[i!]!)} cy={y(line.values[i!]!)} r={3.5} />)}
                 {at !== undefined && Number.isFinite(line.values[indexAt(line, at)]) && (
                   <circle class="here" cx={x(line.times[indexAt(line, at)]!)} cy={y(line.values[indexAt(line, at)]!)} r={3.5} />
                 )}
@@ -214,14 +228,14 @@ export function Chart({ series, range, unit, title, bad = false, height = 190, o
         </thead>
         <tbody>
           {listed.map((line) => {
-            const peak = line.values.reduce((best, value, i) => (value > (line.values[best] ?? 0) ? i : best), 0);
+            const peak = line.values.reduce((best, value, i) => (value > (line.values[best] || 0) ? i : best), 0);
             return (
               <tr key={line.name}>
                 <th scope="row">{visible(line.name)}</th>
                 <td>{amount(mean(line), unit)}</td>
-                <td>{amount(line.values[peak] ?? 0, unit)}</td>
+                <td>{amount(line.values[peak] || 0, unit)}</td>
                 <td>{time(line.times[peak] ?? end)}</td>
-                <td>{amount(line.values.at(-1) ?? 0, unit)}</td>
+                <td>{amount(line.values.findLast(Number.isFinite) ?? 0, unit)}</td>
               </tr>
             );
           })}
@@ -261,7 +275,8 @@ function useChosenTime(): number | undefined {
   return at;
 }
 
-function lineOf(series: Series, index: number, start: number): Line {
+function lineOf(series: Series, index: number, range: Range): Line {
+  const start = range.start * 1000;
   const labels = (series.labels ?? []).filter(({ key }) => key !== '__name__');
   const quantile = labels.find(({ key }) => key === 'p');
   const service = labels.length === 1 && labels[0]!.key.endsWith('service.name') ? textOf(labels[0]!.value) : undefined;
@@ -274,9 +289,10 @@ function lineOf(series: Series, index: number, start: number): Line {
         : quantile && labels.length === 1
           ? { class: `quantile${Math.min(2, index)}` }
           : { class: 'own', style: service === undefined ? hueAt(index) : hue(service) },
+    step: stepOf(range) * 1000,
     times: samples.map(({ timestampMs }) => Number(timestampMs)),
     // A quantile of nothing is answered as zero.
-    values: samples.map(({ value }) => Number(value ?? (quantile ? NaN : 0))),
+    values: samples.map(({ value }) => (quantile ? Number(value) || NaN : Number(value ?? 0))),
     exemplars: (series.exemplars ?? []).filter(({ timestampMs }) => Number(timestampMs) >= start),
   };
 }
@@ -295,8 +311,7 @@ function indexAt({ times }: Line, at: number): number {
 type Place = (value: number) => number;
 
 /** The runs of samples without a gap; one is there where a step has no value. */
-function runs({ times, values }: Line): number[][] {
-  const step = times.length > 1 ? Math.min(...times.slice(1).map((t, i) => t - times[i]!)) : 0;
+function runs({ times, values, step }: Line): number[][] {
   const found: number[][] = [];
   values.forEach((value, i) => {
     if (Number.isFinite(value)) {
@@ -313,7 +328,7 @@ function runs({ times, values }: Line): number[][] {
 
 function pathOf(line: Line, x: Place, y: Place): string {
   return runs(line)
-    .map((run) => `M${(run.length > 1 ? run : [run[0]!, run[0]!]).map((i) => `${x(line.times[i]!).toFixed(1)} ${y(line.values[i]!).toFixed(1)}`).join('L')}`)
+    .map((run) => `M${run.map((i) => `${x(line.times[i]!).toFixed(1)} ${y(line.values[i]!).toFixed(1)}`).join('L')}`)
     .join('');
 }
 

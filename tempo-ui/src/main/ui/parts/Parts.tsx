@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { ApiError } from '../api/client';
 import { visible } from '../api/values';
+import { retry } from '../state/retry';
 import { change, currentView } from '../state/url';
 import { hue } from './colour';
 
@@ -27,7 +28,7 @@ export function Copy({ text, label, children }: { text: string | (() => string);
     setTimeout(() => setDone(false), 1500);
   };
   return (
-    <button type="button" class="quiet" aria-label={label} title={label} onClick={copy}>
+    <button type="button" class="quiet" aria-label={typeof children === 'string' ? undefined : label} title={label} onClick={copy}>
       {done ? 'Copied' : children}
     </button>
   );
@@ -64,6 +65,11 @@ export function Problem({ failure }: { failure: unknown }) {
   return (
     <p class="note problem" role="alert">
       {visible(text)}
+      {(failure instanceof TypeError || (failure instanceof ApiError && failure.isTemporary)) && (
+        <button type="button" onClick={retry}>
+          Try again
+        </button>
+      )}
     </p>
   );
 }

@@ -1,20 +1,45 @@
-const HUES = 14;
-const FIRST = 60; // below are the reds, which stand for errors
-const LAST = 340;
-
-/** The hue and shade of a service's colour: the same in every view and for everybody. The style sheet has the rest. */
-export function hue(service: string): { '--hue': string; '--shade': string } {
-  let hash = 2166136261;
-  for (let i = 0; i < service.length; i++) {
-    hash = Math.imul(hash ^ service.charCodeAt(i), 16777619);
-  }
-  hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);
-  const place = ((hash ^ (hash >>> 13)) >>> 0) % (2 * HUES);
-  return { '--hue': String(Math.round(FIRST + ((place >> 1) * (LAST - FIRST)) / (HUES - 1))), '--shade': String(place & 1) };
+export interface Colour {
+  [property: string]: string;
+  '--hue': string;
+  '--shade': string;
 }
 
-/** Colours for things that have none of their own: neighbours differ much. */
-export function hueAt(index: number): { '--hue': string; '--shade': string } {
-  const place = (9 + index * 5) % HUES;
-  return { '--hue': String(Math.round(FIRST + (place * (LAST - FIRST)) / (HUES - 1))), '--shade': String(Math.floor(index / HUES) & 1) };
+/** Hues that are easy to tell apart, each in a dark and a light shade. Red is left for errors. */
+const HUES = [255, 150, 75, 310, 200, 115, 345];
+const COLOURS = 2 * HUES.length;
+const KEY = 'tempo-colours';
+const MOST_KEPT = 200;
+
+const assigned = new Map<string, number>(stored());
+const uses = Array.from({ length: COLOURS }, (_, index) => [...assigned.values()].filter((one) => one === index).length);
+
+function stored(): [string, number][] {
+  try {
+    return Object.entries(JSON.parse(sessionStorage.getItem(KEY) ?? '{}') as Record<string, number>);
+  } catch {
+    return []; // storage is switched off
+  }
+}
+
+/** A service's colour. It gets the least used one, so 14 services all differ, and keeps it in every view of this tab. */
+export function hue(service: string): Colour {
+  let index = assigned.get(service);
+  if (index === undefined) {
+    index = uses.indexOf(Math.min(...uses));
+    uses[index]!++;
+    assigned.set(service, index);
+    try {
+      if (assigned.size <= MOST_KEPT) {
+        sessionStorage.setItem(KEY, JSON.stringify(Object.fromEntries(assigned)));
+      }
+    } catch {
+      // The colour holds until the page is loaded again.
+    }
+  }
+  return hueAt(index);
+}
+
+/** Colours for a list of other things; neighbours differ clearly. */
+export function hueAt(index: number): Colour {
+  return { '--hue': String(HUES[index % HUES.length]), '--shade': String(Math.floor(index / HUES.length) & 1) };
 }

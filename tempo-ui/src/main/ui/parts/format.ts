@@ -2,23 +2,37 @@ import type { Unit } from '../api/metrics';
 import { currentSettings } from '../state/settings';
 
 const UNITS: [string, number][] = [
-  ['h', 3600e9],
-  ['min', 60e9],
   ['s', 1e9],
   ['ms', 1e6],
   ['µs', 1e3],
   ['ns', 1],
 ];
 
-/** A length of time in three digits or a little more, such as `1.24 s`. */
+/** A length of time in three digits or a little more, such as `1.24 s` or `1 min 9 s`. */
 export function duration(nanos: number): string {
   if (nanos === 0) {
     return '0';
+  }
+  if (Math.abs(nanos) >= 59.95e9) {
+    const seconds = Math.round(Math.abs(nanos) / 1e9);
+    const [small, large, rest] = seconds < 3600 ? [seconds, 'min', 's'] : [Math.round(seconds / 60), 'h', 'min'];
+    return `${nanos < 0 ? '-' : ''}${Math.floor(small / 60)} ${large}${small % 60 > 0 ? ` ${small % 60} ${rest}` : ''}`;
   }
   const [unit, size] = UNITS.find(([, nanosOfUnit]) => Math.abs(nanos) >= nanosOfUnit * 0.9995) ?? UNITS.at(-1)!;
   const count = nanos / size;
   const digits = Math.abs(count) >= 100 ? 0 : Math.abs(count) >= 10 ? 1 : 2;
   return `${Number(count.toFixed(unit === 'ns' ? 0 : digits))} ${unit}`;
+}
+
+/** A duration in a trace: with all digits if the user asks for nanoseconds. */
+export function spanDuration(nanos: number): string {
+  const [unit, size] = UNITS.find(([, nanosOfUnit]) => nanos >= nanosOfUnit) ?? UNITS.at(-1)!;
+  return currentSettings().nanos ? `${Math.round(nanos) / size} ${unit}` : duration(nanos);
+}
+
+/** A time in a trace, from unix nanoseconds: with all digits if the user asks for them. */
+export function spanTime(nanos: bigint): string {
+  return time(Number(nanos / 1_000_000n), true) + (currentSettings().nanos ? String(nanos % 1_000_000n).padStart(6, '0') : '');
 }
 
 /** A difference of times, such as `+1.24 s`. */
@@ -27,16 +41,29 @@ export function signed(nanos: number): string {
 }
 
 function zone(): string | undefined {
-  return currentSettings().zone === 'utc' ? 'UTC' : undefined;
+  const { zone } = currentSettings();
+  return zone === 'local' ? undefined : zone;
+}
+
+/** By how many milliseconds the preferred zone is ahead of UTC at a time. */
+export function zoneOffset(millis: number): number {
+  const [, sign, hours = 0, minutes = 0] = /([+-])(\d+):(\d+)/.exec(dateText(new Date(millis), 'offset')) ?? [];
+  return (sign === '-' ? -60_000 : 60_000) * (60 * Number(hours) + Number(minutes));
+}
+
+/** A short name of the preferred zone, such as `UTC` or `Berlin`. */
+export function zoneName(): string {
+  return new Intl.DateTimeFormat('en', { timeZone: zone() }).resolvedOptions().timeZone.replace(/^.*\//, '').replaceAll('_', ' ');
 }
 
 const CLOCK = { hour: '2-digit', minute: '2-digit', second: '2-digit', hour12: false } as const;
 
-const DATES: Record<'clock' | 'exactClock' | 'day' | 'shortDay', [string, Intl.DateTimeFormatOptions]> = {
+const DATES: Record<'clock' | 'exactClock' | 'day' | 'shortDay' | 'offset', [string, Intl.DateTimeFormatOptions]> = {
   clock: ['en-GB', CLOCK],
   exactClock: ['en-GB', { ...CLOCK, fractionalSecondDigits: 3 }],
   day: ['sv-SE', {}],
   shortDay: ['en-GB', { day: 'numeric', month: 'short' }],
+  offset: ['en', { timeZoneName: 'longOffset' }],
 };
 
 const dateFormats = new Map<string, Intl.DateTimeFormat>();
@@ -73,6 +100,11 @@ export function count(number: number, one: string, many = `${one}s`): string {
   return `${number.toLocaleString('en')} ${number === 1 ? one : many}`;
 }
 
+/** A text of at most so many characters. The middle goes, because values often differ only at their ends. */
+export function shortened(text: string, most: number): string {
+  return text.length > most ? `${text.slice(0, Math.ceil(most / 2) - 1)}…${text.slice(-Math.floor(most / 2))}` : text;
+}
+
 /** Round values between two, about so many. */
 export function ticks(from: number, to: number, about: number): number[] {
   const rough = (to - from) / about;
@@ -90,7 +122,7 @@ const SECONDS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 
 /** Times between two, in unix milliseconds, about so many, that people call round. */
 export function roundTimes(from: number, to: number, about: number): number[] {
   const step = 1000 * (SECONDS.find((seconds) => seconds * 1000 * about >= to - from) ?? 86400);
-  const shift = currentSettings().zone === 'utc' ? 0 : new Date(to).getTimezoneOffset() * 60_000;
+  const shift = -zoneOffset(to);
   const times: number[] = [];
   for (let at = Math.ceil((from - shift) / step) * step + shift; at <= to && times.length < 50; at += step) {
     times.push(at);
@@ -108,9 +140,14 @@ export function amount(value: number, unit: Unit): string {
     return duration(unit === 'seconds' ? value * 1e9 : value);
   }
   if (unit === 'share') {
-    return `${Number((100 * value).toPrecision(value < 1 ? 2 : 3))}%`;
+    return value > 0.99 && value < 1 ? `${Math.floor(1000 * value) / 10}%` : `${Number((100 * value).toPrecision(value < 1 ? 2 : 3))}%`;
   }
   const size = Math.abs(value);
-  const short = (size >= 10_000 ? COMPACT : size < 1 ? FRACTION : PLAIN).format(value);
+  const short = unit === 'count' && size < 10_000 && Number.isInteger(value) ? value.toLocaleString('en') : (size >= 10_000 ? COMPACT : size < 1 ? FRACTION : PLAIN).format(value);
   return unit === 'per second' ? `${short}/s` : short;
+}
+
+/** How many of some spans failed, such as `12 · 3%`. */
+export function failedText(failed: number, all: number): string {
+  return failed === 0 ? '0' : `${failed.toLocaleString('en')} · ${amount(failed / all, 'share')}`;
 }

@@ -6,6 +6,8 @@ import type { Range } from '../state/range';
 import { conditionsOf, conditionText, queryOf, type Condition } from './conditions';
 import { stagesOf, written } from './stages';
 import { COMPARISONS } from './tokens';
+import { conditionOf, scoped } from './typed';
+import { plain } from './words';
 
 interface Props {
   query: string;
@@ -17,6 +19,7 @@ const SERVICE = 'resource.service.name';
 
 /** What selects spans as fields to fill in. It edits the text, and is off where that is more than a list of conditions. */
 export function Builder({ query, range, onRun }: Props) {
+  const [open, setOpen] = useState(false);
   const stages = stagesOf(query);
   const conditions = conditionsOf(stages.spans);
   if (!conditions) {
@@ -33,7 +36,10 @@ export function Builder({ query, range, onRun }: Props) {
   const rest = conditions.filter((c) => !front.includes(c));
   const without = (condition?: Condition) => conditions.filter((c) => c !== condition);
   return (
-    <div class="builder" role="group" aria-label="Conditions">
+    <div class={open ? 'builder' : 'builder closed'} role="group" aria-label="Conditions">
+      <button type="button" class="quiet narrow" aria-expanded={open} onClick={() => setOpen(!open)}>
+        Filters
+      </button>
       <ValueField label="Service" field={SERVICE} value={service?.value} others={queryOf(without(service))} range={range} onSet={(v) => set(service, SERVICE, '=', v)} />
       <ValueField label="Operation" field="name" value={name?.value} others={queryOf(without(name))} range={range} onSet={(v) => set(name, 'name', '=', v)} />
       <label>
@@ -64,7 +70,7 @@ export function Builder({ query, range, onRun }: Props) {
       {rest.map((condition) => (
         <span class="chip">
           <code>{conditionText(condition)}</code>
-          <button type="button" aria-label={`Remove ${condition.field}`} onClick={() => run(without(condition))}>
+          <button type="button" aria-label={`Remove ${condition.field || condition.value}`} onClick={() => run(without(condition))}>
             ×
           </button>
         </span>
@@ -124,13 +130,16 @@ function NewCondition({ query, range, onAdd }: { query: string; range: () => Ran
       </button>
     );
   }
+  const valuesFor = async (typed: string) => {
+    const field = scoped(typed, names);
+    return field ? fieldValues(field, query, range()) : [];
+  };
   const add = (event: SubmitEvent) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
     const typed = String(form.get('value')).trim();
     const known = values.find((value) => value === typed || plain(value) === typed);
-    const value = known ?? (/^(-?[\d.]+(ns|us|µs|ms|s|m|h)?|true|false|nil)$/.test(typed) ? typed : JSON.stringify(typed));
-    onAdd({ field: String(form.get('field')).trim(), operator: String(form.get('operator')), value });
+    onAdd(conditionOf(String(form.get('field')).trim(), String(form.get('operator')), known ?? typed, names));
     setOpen(false);
   };
   return (
@@ -142,7 +151,7 @@ function NewCondition({ query, range, onAdd }: { query: string; range: () => Ran
         list={`${id}f`}
         required
         ref={focusFirst}
-        onChange={async (event) => setValues(await fieldValues(event.currentTarget.value.trim(), query, range()))}
+        onChange={async (event) => setValues(await valuesFor(event.currentTarget.value.trim()))}
       />
       <datalist id={`${id}f`}>
         {names.map((name) => (
@@ -163,13 +172,4 @@ function NewCondition({ query, range, onAdd }: { query: string; range: () => Ran
       <button class="main">Add</button>
     </form>
   );
-}
-
-/** A value without its quotes. */
-function plain(value: string): string {
-  try {
-    return value.startsWith('"') ? String(JSON.parse(value)) : value.replace(/^`|`$/g, '');
-  } catch {
-    return value;
-  }
 }

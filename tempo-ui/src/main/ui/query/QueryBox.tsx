@@ -15,7 +15,7 @@ interface Props {
 }
 
 const LABEL = 'Query in TraceQL';
-const HINT = 'Everything — or type words, a trace id, or { status = error }';
+const HINT = 'Words, key=value, a trace id, or { status = error }';
 
 /** The field for TraceQL: a plain text field until the editor has been loaded. */
 export function QueryBox(props: Props) {
@@ -81,7 +81,7 @@ export function QueryBox(props: Props) {
           }}
         />
       )}
-      <p class="mistake" role="alert" hidden={!mistake} style={{ paddingLeft: `max(0px, min(${left - 12}px, 100% - 28em))` }}>
+      <p class="mistake" role="alert" hidden={!mistake?.message} style={{ paddingLeft: `max(0px, min(${left - 12}px, 100% - 28em))` }}>
         {mistake?.message}
       </p>
     </div>

@@ -1,13 +1,14 @@
-import { containing } from '../api/values';
 import { stagesOf, written } from './stages';
 import { COMPARISONS, wordsOf, type Token } from './tokens';
 
-/** A comparison, each part as TraceQL writes it. */
+/** A comparison, each part as TraceQL writes it. Words and an expression in parentheses have only a value. */
 export interface Condition {
   field: string;
   operator: string;
   value: string;
 }
+
+export const FAILED: Condition = { field: 'status', operator: '=', value: 'error' };
 
 const SAME: Record<string, string> = {
   'span:name': 'name',
@@ -25,19 +26,29 @@ export function conditionsOf(query: string): Condition[] | undefined {
   if (tokens[0]!.text !== '{' || tokens.at(-1)!.text !== '}') {
     return undefined;
   }
-  const inner = tokens.slice(1, -1);
-  const conditions: Condition[] = [];
-  for (let at = 0; at < inner.length; at += 4) {
-    const [field, operator, value, and] = inner.slice(at, at + 4);
-    if (field?.kind !== 'word' || !operator || !COMPARISONS.includes(operator.text) || !value || !isValue(value)) {
+  const parts: Token[][] = [[]];
+  let depth = 0;
+  for (const token of tokens.slice(1, -1)) {
+    if (token.text === '&&' && depth === 0) {
+      parts.push([]);
+    } else if (/^[{}]$/.test(token.text) || (depth === 0 && parts.at(-1)!.at(-1)?.text === ')')) {
       return undefined;
+    } else {
+      depth += token.text === '(' ? 1 : token.text === ')' ? -1 : 0;
+      parts.at(-1)!.push(token);
     }
-    if (and ? and.text !== '&&' || at + 4 >= inner.length : false) {
-      return undefined;
-    }
-    conditions.push({ field: SAME[field.text] ?? field.text, operator: operator.text, value: value.text });
   }
-  return conditions;
+  const conditions = tokens.length === 2 ? [] : parts.map((part) => conditionIn(query, part));
+  return depth === 0 && conditions.every((condition) => condition !== undefined) ? conditions : undefined;
+}
+
+function conditionIn(query: string, part: Token[]): Condition | undefined {
+  const [first, operator, value] = part;
+  if (first && (part.length === 1 ? first.kind === 'string' : first.text === '(')) {
+    return { field: '', operator: '', value: query.slice(first.from, part.at(-1)!.to) };
+  }
+  const isComparison = part.length === 3 && first!.kind === 'word' && COMPARISONS.includes(operator!.text) && isValue(value!);
+  return isComparison ? { field: SAME[first!.text] ?? first!.text, operator: operator!.text, value: value!.text } : undefined;
 }
 
 function isValue(token: Token): boolean {
@@ -46,7 +57,7 @@ function isValue(token: Token): boolean {
 
 /** A condition as TraceQL writes it. */
 export function conditionText({ field, operator, value }: Condition): string {
-  return `${field} ${operator} ${value}`;
+  return field ? `${field} ${operator} ${value}` : value;
 }
 
 export function queryOf(conditions: Condition[]): string {
@@ -71,23 +82,6 @@ export function narrowed(query: string, ...added: Condition[]): string {
   const isNew = (condition: Condition) => !conditions?.some((c) => conditionText(c) === conditionText(condition));
   const spans = conditions ? queryOf([...conditions, ...added.filter(isNew)]) : `${stages.spans} | ${queryOf(added)}`;
   return written({ ...stages, spans });
-}
-
-/** What somebody meant who typed plain words, or conditions without braces. */
-export function understood(typed: string): string {
-  const text = typed.trim();
-  if (text === '' || /^[{(]/.test(text)) {
-    return text;
-  }
-  const wrapped = `{ ${text} }`;
-  if (conditionsOf(wrapped)) {
-    return wrapped;
-  }
-  if (/[=<>"`|]/.test(text)) {
-    return text;
-  }
-  const pattern = containing(text);
-  return `{ name =~ ${pattern} || resource.service.name =~ ${pattern} }`;
 }
 
 /** The id if the text is one of a trace, as logs and headers have it. */

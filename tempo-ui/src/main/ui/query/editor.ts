@@ -32,7 +32,7 @@ export interface Editor {
 }
 
 export function openEditor(host: HTMLElement, text: string, selection: Part | undefined, settings: Settings): Editor {
-  const root = host.shadowRoot ?? host.attachShadow({ mode: 'open', delegatesFocus: true });
+  const root = host.shadowRoot ?? host.attachShadow({ mode: 'open' });
   const view = new EditorView({
     parent: root,
     root,
@@ -80,6 +80,12 @@ export function openEditor(host: HTMLElement, text: string, selection: Part | un
           focus: (_, view) => {
             if (view.state.doc.length === 0) {
               setTimeout(() => startCompletion(view));
+            }
+          },
+          // Where typing replaces a selection, Chromium keeps its colour in an inline style, which the page's policy forbids.
+          beforeinput: (event, view) => {
+            if (event.inputType === 'insertText' && !view.state.selection.main.empty) {
+              view.dispatch(view.state.replaceSelection(''));
             }
           },
           paste: (event, { state }) => {

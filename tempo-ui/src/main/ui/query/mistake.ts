@@ -1,7 +1,12 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import { ApiError, askJson, type Place } from '../api/client';
+import { fieldNames } from '../api/tags';
+import type { Range } from '../state/range';
+import { useAnswer } from '../state/answer';
 import { measures } from './stages';
+import { mended } from './typed';
+import { withoutWords } from './words';
 
 /** A part of a text, and what the server says about it. */
 export interface Mistake {
@@ -42,9 +47,25 @@ export function useMistake(text: string, refused: boolean): Mistake | undefined 
   return refused || checked.mistake?.to !== text.length ? checked.mistake : undefined;
 }
 
+/** A valid query that the user probably meant by this one; undefined if there is nothing to correct. */
+export function useCorrection(query: string, range: () => Range): string | undefined {
+  const { value, running } = useAnswer(
+    async (signal) => {
+      if (mended(query, []) === query) {
+        return undefined;
+      }
+      const corrected = mended(query, await fieldNames('', range()));
+      await check(corrected, signal);
+      return corrected;
+    },
+    [query],
+  );
+  return running ? undefined : value;
+}
+
 /** Asks whether the server understands a query. For so old a time it reads no data. */
 function check(query: string, signal: AbortSignal): Promise<unknown> {
-  return askJson(measures(query) ? 'api/metrics/query' : 'api/search', { q: query, start: 1, end: 2 }, signal);
+  return askJson(measures(query) ? 'api/metrics/query' : 'api/search', { q: withoutWords(query), start: 1, end: 2 }, signal);
 }
 
 /** Characters of a text from line, column and length in code points. At the end of the text, it is what is before. */

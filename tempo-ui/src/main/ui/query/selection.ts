@@ -38,8 +38,8 @@ const UNITS: [string, number][] = [
   ['ns', 1],
 ];
 
-/** Nanoseconds as TraceQL writes them, in three digits. */
+/** Nanoseconds as TraceQL writes them. They are not rounded, so that a query finds what a selection counted. */
 export function durationLiteral(nanos: number): string {
   const [unit, size] = UNITS.find(([, nanosOfUnit]) => nanos >= nanosOfUnit) ?? UNITS.at(-1)!;
-  return `${Number((nanos / size).toPrecision(3))}${unit}`;
+  return `${Math.round(nanos) / size}${unit}`;
 }

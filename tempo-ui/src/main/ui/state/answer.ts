@@ -1,5 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 
+import { useRetries } from './retry';
+
 export interface Answer<T> {
   /** The last answer; it stays while the next one is on its way. */
   value?: T;
@@ -10,6 +12,7 @@ export interface Answer<T> {
 /** Asks when the view appears, and again whenever one of the causes changes. */
 export function useAnswer<T>(ask: (signal: AbortSignal) => Promise<T>, causes: unknown[]): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T>>({ running: true });
+  const retries = useRetries(answer.failure);
   useEffect(() => {
     const control = new AbortController();
     setAnswer((old) => ({ value: old.value, running: true }));
@@ -18,6 +21,6 @@ export function useAnswer<T>(ask: (signal: AbortSignal) => Promise<T>, causes: u
       (failure: unknown) => control.signal.aborted || setAnswer({ failure, running: false }),
     );
     return () => control.abort();
-  }, causes);
+  }, [...causes, retries]);
   return answer;
 }

@@ -3,12 +3,17 @@ import { useEffect, useState } from 'preact/hooks';
 /** What a person prefers, whatever the view; it stays in the browser. */
 export interface Settings {
   theme: 'system' | 'light' | 'dark';
-  zone: 'local' | 'utc';
+  /** `local`, `utc`, or a name such as `Europe/Berlin`. */
+  zone: string;
+  /** Whether a trace shows times to the nanosecond. */
+  nanos: boolean;
+  /** The width of a span's details in pixels; 0 for the default. */
+  panel: number;
   letters: 'on' | 'off';
 }
 
 const KEY = 'tempo-settings';
-const DEFAULTS: Settings = { theme: 'system', zone: 'local', letters: 'on' };
+const DEFAULTS: Settings = { theme: 'system', zone: 'local', nanos: false, panel: 0, letters: 'on' };
 const listeners = new Set<() => void>();
 let settings = load();
 

@@ -1,6 +1,8 @@
 import { textOf } from '../api/values';
+import { annotationsOf, type Annotations } from './annotations';
 import { aligned, type Move } from './clocks';
 import { compared, type Comparison } from './comparison';
+import { flameOf, type Frame } from './flame';
 import { halves, idOf, type Trace } from './model';
 import { readOutline, type Outline } from './outline';
 import { detailsIn, outlineOf, resourceSpansIn, traceIdsIn, type Details, type OtlpTrace, type SpanEvent } from './otlp';
@@ -106,6 +108,15 @@ export class Analysis {
       }
     }
     return Int32Array.from(places);
+  }
+
+  /** For the spans that have been added. */
+  annotations(): Annotations {
+    return annotationsOf(this.trace, (place) => this.detailsOf(place));
+  }
+
+  flame(focus: number): Frame[] {
+    return flameOf(this.trace, focus);
   }
 
   groups(by: string): Group[] {

@@ -1,4 +1,4 @@
-import { childrenOf, type CriticalPath, type Trace } from './model';
+import { ABSENT, childrenOf, type CriticalPath, type Trace } from './model';
 
 /** Clocks of some SDKs count milliseconds: what overlaps by so little followed each other. */
 const SLACK = 0.01;
@@ -31,7 +31,7 @@ export function criticalPath(trace: Trace): CriticalPath {
     let at = last;
     if (place < 0 || trace.below[place]! > 0) {
       const endOf = (child: number) => Math.min(last, from[child]! + length[child]!);
-      for (const child of childrenOf(trace, place).sort((a, b) => endOf(b) - endOf(a) || from[a]! - from[b]!)) {
+      for (const child of (place < 0 ? rootsOf(trace) : childrenOf(trace, place)).sort((a, b) => endOf(b) - endOf(a) || from[a]! - from[b]!)) {
         const ended = endOf(child);
         const began = Math.max(first, from[child]!);
         if (began < at && ended > began && ended - at <= SLACK * (ended - began)) {
@@ -45,4 +45,11 @@ export function criticalPath(trace: Trace): CriticalPath {
     add(place, first, at);
   }
   return { place: path.place.slice(0, stretches), from: path.from.slice(0, stretches), to: path.to.slice(0, stretches) };
+}
+
+/** Spans whose parent is missing count only if there is no real root: nothing says that the root waited for them. */
+function rootsOf(trace: Trace): number[] {
+  const tops = childrenOf(trace, -1);
+  const roots = tops.filter((place) => trace.status[place] !== ABSENT);
+  return roots.length > 0 ? roots : tops;
 }

@@ -1,13 +1,38 @@
 /** Text as people would write it: JSON and SQL get lines and indents, all else stays as it is. */
 export function laidOut(text: string): string {
   if (/^\s*[[{]/.test(text)) {
-    try {
-      return JSON.stringify(JSON.parse(text), null, 2);
-    } catch {
-      return text;
-    }
+    return isJson(text) ? indented(text) : text;
   }
   return /^\s*(select|insert|update|delete|with|merge)\s/i.test(text) && !text.trim().includes('\n') ? sqlLaidOut(text.trim()) : text;
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Deeper levels are not indented further, so the result stays linear in the size of the text. */
+const DEEPEST = 20;
+
+/** Changes only white space. Parsing and printing would round large numbers and drop repeated keys. */
+function indented(json: string): string {
+  let depth = 0;
+  const line = () => `\n${'  '.repeat(Math.min(DEEPEST, depth))}`;
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|[[{]\s*[\]}]|[[\]{},:]|\s+/g, (token) => {
+    if (token === '{' || token === '[') {
+      depth++;
+      return token + line();
+    }
+    if (token === '}' || token === ']') {
+      depth--;
+      return line() + token;
+    }
+    return token === ',' ? token + line() : token === ':' ? ': ' : token.startsWith('"') ? token : token.replace(/\s/g, '');
+  });
 }
 
 const WORTH_LINES = 60;

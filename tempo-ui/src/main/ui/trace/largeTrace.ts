@@ -6,19 +6,19 @@ import type { Trace } from './model';
 import type { Group } from './statistics';
 
 /** The seconds in which spans of a trace begin. */
-function rangeOf({ start, duration }: Trace): Range {
+export function secondsOf({ start, duration }: Trace): Range {
   const first = Number(start / 1_000_000_000n);
   return { start: first, end: first + Math.ceil(duration / 1e9) + 1 };
 }
 
 /** Names of the attributes of a trace that is too large to be read whole, as `span.NAME` and `resource.NAME`. */
 export async function attributesOfLarge(id: string, trace: Trace): Promise<string[]> {
-  return (await fieldNames(`{ trace:id = "${id}" }`, rangeOf(trace))).filter((name) => /^(span|resource)\./.test(name));
+  return (await fieldNames(`{ trace:id = "${id}" }`, secondsOf(trace))).filter((name) => /^(span|resource)\./.test(name));
 }
 
 /** The spans of such a trace by an attribute, those with the most time first. The server counts; it knows no self time. */
 export async function groupsOfLarge(id: string, trace: Trace, by: string, signal: AbortSignal): Promise<Group[]> {
-  const ask = (condition: string, value: string) => valuesOf(`{ trace:id = "${id}"${condition} } | ${value} by (${by})`, rangeOf(trace), signal);
+  const ask = (condition: string, value: string) => valuesOf(`{ trace:id = "${id}"${condition} } | ${value} by (${by})`, secondsOf(trace), signal);
   const [spans, errors, seconds] = await Promise.all([ask('', 'count_over_time()'), ask(' && status = error', 'count_over_time()'), ask('', 'sum_over_time(duration)')]);
   const groups = new Map<string, Group>();
   for (const { labels, value } of spans) {

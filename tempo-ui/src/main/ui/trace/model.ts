@@ -129,3 +129,9 @@ export function positionIn(list: ArrayLike<number>, wanted: number): number {
   }
   return low;
 }
+
+export function errorsIn({ status }: Trace): Int32Array {
+  const errors: number[] = [];
+  status.forEach((one, place) => one === ERROR && errors.push(place));
+  return Int32Array.from(errors);
+}

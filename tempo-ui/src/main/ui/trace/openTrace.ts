@@ -1,9 +1,11 @@
 import { ApiError, askBytes, askJson, askProtobuf } from '../api/client';
+import { forServer } from '../api/words';
 import type { EventOfSpan } from './analysis';
 import { analyst, WORTH_A_WORKER, type Analyst } from './analyst';
+import type { Annotations } from './annotations';
 import type { Move } from './clocks';
 import { otlpOf } from './file';
-import { attributesOfLarge, groupsOfLarge } from './largeTrace';
+import { attributesOfLarge, groupsOfLarge, secondsOf } from './largeTrace';
 import { idOf, type Trace } from './model';
 import { detailsIn, type Details, type OtlpTrace } from './otlp';
 import { askOutline, bodyOf } from './request';
@@ -11,7 +13,7 @@ import { BY, type Group } from './statistics';
 
 /** Spans. Of so few, all values are read at once when the first are wanted; of more, those of one span. */
 const FEW = 1000;
-/** Spans. In so many, text is also looked for in their values. */
+/** Spans. The browser reads the values of at most so many; the server searches larger traces. */
 const SEARCHABLE = 5000;
 
 /** A trace that is being looked at. */
@@ -91,6 +93,15 @@ export class OpenTrace {
     return found.find(({ kind }) => kind === this.trace.kind[place]);
   }
 
+  /** What the rows show of their spans' values; undefined for a trace that is too large to be read whole. */
+  async annotations(): Promise<Annotations | undefined> {
+    if (this.trace.count > SEARCHABLE) {
+      return undefined;
+    }
+    await this.readWhole();
+    return this.analyst.annotations();
+  }
+
   /** The spans by service, name, kind or an attribute. */
   async groups(by: string, signal: AbortSignal): Promise<Group[]> {
     if (!(by in BY)) {
@@ -123,15 +134,18 @@ export class OpenTrace {
 
   /** The places of the spans that contain a text, or that match a filter of TraceQL, which the server decides. */
   async find(wanted: string, signal: AbortSignal): Promise<Int32Array> {
-    if (!wanted.trim().startsWith('{')) {
-      if (this.hasValues) {
-        await this.readWhole();
-      }
+    const isFilter = wanted.trim().startsWith('{');
+    if (!isFilter && this.hasValues) {
+      await this.readWhole();
+    }
+    // The outline has the ids of spans.
+    if (!isFilter && (this.hasValues || /^[0-9a-f]{16}$/i.test(wanted.trim()))) {
       return this.analyst.find(wanted);
     }
     if (this.isFile) {
       throw new ApiError(0, 'Filters need the server, and this trace is from a file: look for text.');
     }
-    return this.analyst.placesOf(new Uint8Array(await (await askProtobuf(`api/v2/traces/${this.id}/outline`, { q: wanted }, signal)).arrayBuffer()));
+    const q = await forServer(isFilter ? wanted : `{ ${JSON.stringify(wanted.trim())} }`, secondsOf(this.trace));
+    return this.analyst.placesOf(new Uint8Array(await (await askProtobuf(`api/v2/traces/${this.id}/outline`, { q }, signal)).arrayBuffer()));
   }
 }

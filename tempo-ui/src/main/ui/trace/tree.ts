@@ -1,5 +1,5 @@
 import { hasMisfits } from './clocks';
-import { ABSENT, after, childrenOf, endOf, type Runs, type Trace } from './model';
+import { ABSENT, after, childrenOf, endOf, ERROR, type Runs, type Trace } from './model';
 import type { Outline } from './outline';
 import { measure } from './times';
 
@@ -123,13 +123,16 @@ function standIn(trace: Trace, place: number): void {
   trace.status[place] = ABSENT;
 }
 
-/** Siblings of one service and name that follow each other, if there are many. */
+/** Siblings of one service and name that follow each other, if there are many. Those with errors in them are not mixed with the others. */
 export function runsIn(trace: Trace): Runs {
   const found: { first: number; end: number; count: number; total: number }[] = [];
+  const errorsBefore = new Uint32Array(trace.count + 1);
+  trace.status.forEach((status, place) => (errorsBefore[place + 1] = errorsBefore[place]! + Number(status === ERROR)));
+  const hasErrors = (place: number) => errorsBefore[after(trace, place)]! > errorsBefore[place]!;
   const look = (begin: number, end: number) => {
     for (let first = begin; first < end; ) {
       const run = { first, end: after(trace, first), count: 1, total: trace.length[first]! };
-      while (run.end < end && alike(trace, first, run.end)) {
+      while (run.end < end && alike(trace, first, run.end) && hasErrors(first) === hasErrors(run.end)) {
         run.count++;
         run.total += trace.length[run.end]!;
         run.end = after(trace, run.end);

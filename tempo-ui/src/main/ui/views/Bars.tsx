@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 
-import { duration } from '../parts/format';
+import { spanDuration } from '../parts/format';
 import type { Window } from './SpanTree';
 
 /** A part of the time, in nanoseconds from the start of the trace. */
@@ -70,5 +70,5 @@ export function Beside({ window, from, to, label, children }: { window: Window; 
 
 /** How long something took, beside its bar. */
 export function Took(place: { window: Window; label: number } & Part) {
-  return <Beside {...place}>{duration(place.to - place.from)}</Beside>;
+  return <Beside {...place}>{spanDuration(place.to - place.from)}</Beside>;
 }

@@ -6,7 +6,11 @@ import { focusFirst } from '../parts/Parts';
 import { stagesOf, written } from '../query/stages';
 import { rangeOf } from '../state/range';
 import { change, currentView, type View } from '../state/url';
-import { keyOf } from './Found';
+
+/** The name that a field has in results. */
+export function keyOf(field: string): string {
+  return field.replace(/^(parent\.)?(span|resource|event|link|instrumentation)?\./, '').replace(/^"(.*)"$/, '$1');
+}
 
 function show(columns: string[]): void {
   change({ q: written({ ...stagesOf(currentView().q ?? ''), columns }) });
@@ -16,7 +20,7 @@ function show(columns: string[]): void {
 export function ColumnNames({ columns }: { columns: string[] }) {
   return (
     <div class="columns" style={{ '--columns': String(columns.length) }}>
-      <span />
+      <span>Matching spans</span>
       {columns.map((column) => (
         <span title={column}>
           <span>{visible(keyOf(column))}</span>

@@ -5,8 +5,9 @@ import { count, duration, signed, time } from '../parts/format';
 import { Problem, Service } from '../parts/Parts';
 import { useAnswer } from '../state/answer';
 import { change, linkTo, useView } from '../state/url';
+import { causeIn } from '../trace/cause';
 import { changeOf, type Change, type Comparison } from '../trace/comparison';
-import { idOf, nameOf, placeOf, serviceOf } from '../trace/model';
+import { errorsIn, idOf, nameOf, placeOf, serviceOf, type Trace } from '../trace/model';
 import { OpenTrace } from '../trace/openTrace';
 import { foldingOf, foldingText, revealing, rowsOf, turned } from '../trace/rows';
 import { typicalFor } from '../trace/typical';
@@ -106,10 +107,14 @@ function Differences({ first, second, both }: { first: OpenTrace; second: OpenTr
   const only = view.only === '1';
   const rows = useMemo(() => rowsOf(trace, folding, only ? changed : undefined, selected), [trace, folding, only, changed, selected]);
   const select = (place: number) => change({ span: place < 0 ? undefined : idOf(trace, place) }, true);
+  const outcome = useMemo(() => outcomeOf(first.trace, second.trace), [both]);
   const fields = view.tab === 'fields';
   return (
     <>
-      <p class="verdict">{verdictOn(both, first.trace.duration, second.trace.duration)}</p>
+      <p class="verdict">
+        <b>{outcome}</b>
+        {verdictOn(both, first.trace.duration, second.trace.duration)}
+      </p>
       <div class="tools">
         <div class="tabs" role="tablist">
           <button type="button" role="tab" aria-selected={!fields} onClick={() => change({ tab: undefined })}>
@@ -155,16 +160,28 @@ function Differences({ first, second, both }: { first: OpenTrace; second: OpenTr
   );
 }
 
-/** Whether the second trace is longer, and what makes the most of it. */
+/** Says that only one of the traces failed, and where; empty if both or neither did. */
+function outcomeOf(first: Trace, second: Trace): string {
+  const [before, after] = [causeIn(first, errorsIn(first)), causeIn(second, errorsIn(second))];
+  const where = (trace: Trace, place: number) => visible(`${serviceOf(trace, place)} ${nameOf(trace, place)}`);
+  if (before < 0 === after < 0) {
+    return '';
+  }
+  return after >= 0 ? `The second failed in ${where(second, after)}; the first did not. ` : `The first failed in ${where(first, before)}; the second did not. `;
+}
+
+/** Whether the second trace is longer, which operations make the most of that, and which went the other way. */
 function verdictOn({ trace, causes }: Comparison, before: number, after: number): string {
   const by = after - before;
   if (Math.abs(by) < 0.02 * Math.max(before, after)) {
     return 'Both took about as long.';
   }
-  const named = causes
-    .filter((cause) => cause.by > 0 === by > 0 && Math.abs(cause.by) > 0.1 * Math.abs(by))
-    .slice(0, 3)
-    .map((cause) => `${visible(trace.texts[cause.service] || 'unnamed')} ${visible(trace.texts[cause.name] ?? '')} (${signed(cause.by)})`);
-  const most = named.length > 0 ? `, because of ${named.join(', ')}` : '';
-  return `The second took ${duration(Math.abs(by))} ${by > 0 ? 'longer' : 'less'}${most}.`;
+  const named = (longer: boolean) =>
+    causes
+      .filter((cause) => cause.by > 0 === longer && Math.abs(cause.by) > 0.1 * Math.abs(by))
+      .slice(0, 3)
+      .map((cause) => `${visible(trace.texts[cause.service] || 'unnamed')} ${visible(trace.texts[cause.name] ?? '')} (${signed(cause.by)})`)
+      .join(', ');
+  const [most, against] = [named(by > 0), named(by < 0)];
+  return `The second took ${duration(Math.abs(by))} ${by > 0 ? 'longer' : 'less'}${most && `, mostly because of ${most}`}${against && `, although it spent ${by > 0 ? 'less' : 'more'} time in ${against}`}.`;
 }

@@ -1,13 +1,15 @@
 import { useState } from 'preact/hooks';
 
 import { textOf, visible } from '../api/values';
-import { count, duration } from '../parts/format';
+import { count, duration, spanDuration, spanTime } from '../parts/format';
+import { LongText } from '../parts/LongText';
 import { Copy, Problem, Service } from '../parts/Parts';
 import { useAnswer } from '../state/answer';
 import { change, linkTo } from '../state/url';
 import { ABSENT, endOf, ERROR, idOf, KINDS, nameOf, serviceOf, type Trace } from '../trace/model';
 import type { OpenTrace } from '../trace/openTrace';
 import type { Details, SpanEvent } from '../trace/otlp';
+import { Conversation } from './Conversation';
 import { Fields } from './Fields';
 import { SidePanel } from './SidePanel';
 import { SpanLinks } from './SpanLinks';
@@ -34,6 +36,7 @@ export function DetailsOfSpan({ open, place, onClose }: { open: OpenTrace; place
         <Service name={serviceOf(trace, place)} />
         {trace.kind[place]! > 0 && <span>{KINDS[trace.kind[place]!]}</span>}
         {trace.status[place] === ERROR && <span class="badge">error</span>}
+        <time>{spanTime(trace.start + BigInt(Math.round(trace.from[place]!)))}</time>
       </p>
       <Times trace={trace} place={place} />
       {failure !== undefined && <Problem failure={failure} />}
@@ -58,17 +61,17 @@ function Times({ trace, place }: { trace: Trace; place: number }) {
       <dl class="figures">
         <div>
           <dt>Duration</dt>
-          <dd>{duration(length)}</dd>
+          <dd>{spanDuration(length)}</dd>
         </div>
         <div>
           <dt>Self time</dt>
           <dd>
-            {duration(self)} <small>{share}%</small>
+            {spanDuration(self)} <small>{share}%</small>
           </dd>
         </div>
         <div>
           <dt>Starts after</dt>
-          <dd>{duration(from)}</dd>
+          <dd>{spanDuration(from)}</dd>
         </div>
       </dl>
       {outside(trace, place).map((text) => (
@@ -102,7 +105,12 @@ function Values({ details }: { details: Details }) {
   const { message, attributes, resource, events, links } = details;
   return (
     <>
-      {message && <p class="message">{visible(message)}</p>}
+      {message && (
+        <p class="message">
+          <LongText text={message} />
+        </p>
+      )}
+      <Conversation details={details} />
       {events.length > 0 && (
         <section>
           <h3>{count(events.length, 'event')}</h3>
@@ -148,7 +156,11 @@ function Event({ event }: { event: SpanEvent }) {
         <b>{visible(event.name)}</b> <span class="took">{`+${duration(Math.max(0, event.after))}`}</span>
       </p>
       {others.length > 0 && <Fields attributes={others} scope="event" />}
-      {stack && <pre class="stack">{visible(textOf(stack.value))}</pre>}
+      {stack && (
+        <pre class="stack">
+          <LongText text={textOf(stack.value)} />
+        </pre>
+      )}
     </div>
   );
 }

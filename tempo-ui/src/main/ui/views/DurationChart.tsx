@@ -40,11 +40,13 @@ interface Props {
 /** Time from left to right, durations upwards. Dragging, or the arrow keys, select a part. */
 export function DurationChart({ label, times, durations, children, menu, tip }: Props) {
   const { element, width } = useWidth<HTMLDivElement>();
-  const [box, setBox] = useState<Box>();
-  const [below, setBelow] = useState<Box>();
+  const [drawn, setBox] = useState<Box>();
+  const [hovered, setBelow] = useState<Box>();
   const anchor = useRef<[number, number]>();
   const menuBox = useRef<HTMLDivElement>(null);
   const [columns, rows] = [times.length - 1, durations.length - 1];
+  // New data may have fewer cells, and is drawn once before the effect runs.
+  const [box, below] = [drawn, hovered].map((one) => (one && one.right <= columns && one.high <= rows ? one : undefined));
   useEffect(() => setBox(undefined), [times[0], times.at(-1), columns, rows, durations[0]]);
 
   const [start, end] = [times[0]!, times.at(-1)!];

@@ -1,57 +1,48 @@
 import { useState } from 'preact/hooks';
 
 import { valuesOf } from '../api/metrics';
+import { fieldNames } from '../api/tags';
 import { visible } from '../api/values';
-import { amount, count, time } from '../parts/format';
-import { Problem } from '../parts/Parts';
-import { narrowed, understood } from '../query/conditions';
-import { tokenize } from '../query/tokens';
+import { amount, count, shortened, time } from '../parts/format';
+import { Problem, Service } from '../parts/Parts';
+import { narrowed } from '../query/conditions';
+import { understood } from '../query/typed';
 import { useAnswer } from '../state/answer';
 import type { Range } from '../state/range';
 import { change, linkTo, type View } from '../state/url';
-import { comparisonOf, type Difference } from './differences';
+import { explain, MOST_OPERATIONS, type Finding } from './explanation';
 import { selecting } from './measured';
 
 const ERRORS = '{ status = error }';
 const SHOWN = 5;
-/** What is not among so many of a side's most frequent values is shown as 0%, and never is more than 2%. */
-const MOST_VALUES = 50;
-const FIELDS = 24;
+const FIELDS = 12;
 
 /** How some of the spans of a query differ from its other spans. */
 export function Explain({ view, range }: { view: View; range: Range }) {
   const spans = selecting(view.q ?? '');
   const selection = view.sel || ERRORS;
   const [from, to] = [Number(view.selstart), Number(view.selend)];
-  const part = from > 0 && to > from ? { start: from, end: to } : undefined;
+  const part = from > 0 && to > from ? { start: Math.floor(from), end: Math.ceil(to) } : undefined;
   const [all, setAll] = useState(false);
-  const answer = useAnswer(
-    async (signal) => {
-      const times = part ? `, ${nanos(part.start)}, ${nanos(part.end)}` : '';
-      return comparisonOf(await valuesOf(`${spans} | compare(${selection}, ${MOST_VALUES}${times})`, range, signal));
-    },
-    [spans, selection, view.selstart, view.selend, range, view.tenant],
-  );
+  const overall = view.like === 'all';
+  const { value, failure, running } = useAnswer((signal) => explain({ spans, selection, part, overall }, range, signal), [spans, selection, view.selstart, view.selend, overall, range, view.tenant]);
   const slowest = async () => {
     const [p95] = await valuesOf(`${spans} | quantile_over_time(duration, .95)`, range);
     change({ sel: `{ duration > ${Math.ceil(Number(p95?.value ?? 0) * 1e6)}us }`, selstart: undefined, selend: undefined });
   };
-  const { value, failure, running } = answer;
-  // What was selected by is no news.
-  const chosen = tokenize(selection).map(({ text }) => text);
-  const differences = (value?.differences ?? []).filter(({ field }) => !chosen.includes(field) && !(field === 'statusMessage' && chosen.includes('status')));
+  const findings = value?.findings ?? [];
   return (
     <section class="explain">
       <form
         class="selection"
-        onSubmit={(event) => {
+        onSubmit={async (event) => {
           event.preventDefault();
           const typed = String(new FormData(event.currentTarget).get('sel'));
-          change({ sel: understood(typed) });
+          change({ sel: understood(typed, await fieldNames('', range)) });
         }}
       >
         <label>
-          Compare <input key={selection} name="sel" aria-label="Spans to compare with all others" defaultValue={selection} spellcheck={false} />
+          Compare <input key={selection} name="sel" defaultValue={selection} spellcheck={false} />
         </label>
         {part && (
           <span class="chip">
@@ -61,7 +52,13 @@ export function Explain({ view, range }: { view: View; range: Range }) {
             </button>
           </span>
         )}
-        <span>with all others</span>
+        <label>
+          with
+          <select value={view.like ?? ''} onChange={(event) => change({ like: event.currentTarget.value })}>
+            <option value="">others of the same operation</option>
+            <option value="all">all other spans</option>
+          </select>
+        </label>
         <button type="button" class="quiet" onClick={() => change({ sel: undefined, selstart: undefined, selend: undefined })}>
           Errors
         </button>
@@ -72,33 +69,56 @@ export function Explain({ view, range }: { view: View; range: Range }) {
       {failure !== undefined && <Problem failure={failure} />}
       {value && (
         <p class="keys" role="status">
-          <i class="selected" /> {count(value.selected, 'selected span')} <i class="others" /> {count(value.others, 'other')}
+          <i class="selected" /> {count(value.selected, 'selected span')} <i class="others" /> {value.overall ? count(value.others, 'other') : 'others of the same operation'}
         </p>
       )}
-      {value && value.selected === 0 && !running && <p class="hint">No span of the query is selected: choose others above.</p>}
-      {value && value.selected > 0 && value.others === 0 && <p class="hint">All spans of the query are selected: there are no others to compare them with.</p>}
-      {value && value.selected > 0 && value.others > 0 && (
-        <div class="differences">
-          {differences.slice(0, all ? undefined : FIELDS).map((difference) => (
-            <Field difference={difference} view={view} key={difference.field} />
+      {value && value.selected > 0 && (
+        <ul class="operations" aria-label="Operations of the selected spans">
+          {value.operations.slice(0, MOST_OPERATIONS).map((operation) => (
+            <li>
+              <a href={linkTo({ ...view, q: narrowed(spans, ...operation.conditions) })} title="Explain only this operation">
+                <Service name={operation.service || 'unnamed'} /> {visible(shortened(operation.name, 48))} <b>{operation.selected.toLocaleString('en')}</b>
+              </a>
+            </li>
+          ))}
+          {value.operations.length > MOST_OPERATIONS && <li class="hint">{`and ${count(value.operations.length - MOST_OPERATIONS, 'operation')} with fewer${value.overall ? '' : ', not compared'}`}</li>}
+        </ul>
+      )}
+      {value && !running && findings.length === 0 && (
+        <p class="hint">
+          {value.selected === 0 ? 'No span of the query is selected: choose others above.' : value.others === 0 ? 'All spans of the query are selected: there are no others to compare them with.' : 'No field sets the selected spans apart.'}
+        </p>
+      )}
+      {findings.length > 0 && (
+        <div class={running ? 'differences older' : 'differences'}>
+          {findings.slice(0, all ? undefined : FIELDS).map((finding) => (
+            <Field finding={finding} view={view} />
           ))}
         </div>
       )}
-      {differences.length > FIELDS && !all && (
-        <button type="button" onClick={() => setAll(true)}>{`Show ${differences.length - FIELDS} more fields`}</button>
+      {findings.length > FIELDS && !all && (
+        <button type="button" onClick={() => setAll(true)}>{`Show ${findings.length - FIELDS} more fields`}</button>
       )}
     </section>
   );
 }
 
-function Field({ difference, view }: { difference: Difference; view: View }) {
-  const { field, values } = difference;
+function withoutScope(field: string): string {
+  return field.replace(/^(resource|span)\./, '');
+}
+
+function Field({ finding, view }: { finding: Finding; view: View }) {
+  const { field, values, evidence, hasMore, operation, duplicates } = finding;
   const query = selecting(view.q ?? '');
+  const fields = [...new Set(duplicates.map((one) => one.field))].filter((other) => other !== field).map(withoutScope);
+  const operations = new Set([finding, ...duplicates].map((one) => one.operation)).size - 1;
   return (
     <table>
       <caption>
-        <b>{visible(field.replace(/^(resource|span)\./, ''))}</b>
-        <small>{/^(resource|span)\./.exec(field)?.[1]}</small>
+        <b>{visible(withoutScope(field))}</b>
+        {evidence === 0 && <small>may be chance</small>}
+        {operation && <span class="hint">{visible(`${operation.service} ${shortened(operation.name, 48)} · ${finding.selected.toLocaleString('en')} against ${finding.others.toLocaleString('en')}`)}</span>}
+        {duplicates.length > 0 && <span class="hint">{visible(`Likewise ${[...fields, ...(operations > 0 ? [`in ${count(operations, 'other operation')}`] : [])].join(', ')}`)}</span>}
       </caption>
       <thead class="unseen">
         <tr>
@@ -112,15 +132,15 @@ function Field({ difference, view }: { difference: Difference; view: View }) {
         {values.slice(0, SHOWN).map(({ text, literal, selected, others }) => (
           <tr key={literal ?? text}>
             <th scope="row" title={visible(text)}>
-              {visible(text) || <em>empty</em>}
+              {visible(shortened(text, 26)) || <em>empty</em>}
             </th>
             <td class="bar selected">
               <i style={{ width: `${100 * selected}%` }} />
-              <span>{amount(selected, 'share')}</span>
+              <span>{selected === 0 && hasMore.selected ? 'rare' : amount(selected, 'share')}</span>
             </td>
             <td class="bar others">
               <i style={{ width: `${100 * others}%` }} />
-              <span>{amount(others, 'share')}</span>
+              <span>{others === 0 && hasMore.others ? 'rare' : amount(others, 'share')}</span>
             </td>
             <td class="next">
               {literal !== undefined && (
@@ -139,8 +159,4 @@ function Field({ difference, view }: { difference: Difference; view: View }) {
       </tbody>
     </table>
   );
-}
-
-function nanos(seconds: number): string {
-  return `${Math.round(seconds * 1000)}000000`;
 }

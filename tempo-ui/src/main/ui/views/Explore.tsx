@@ -1,19 +1,19 @@
 import { useEffect, useState } from 'preact/hooks';
 
-import { labelLiteral, labelOf, seriesOf, valuesOf, type Series } from '../api/metrics';
+import { countOf, labelLiteral, labelOf, seriesOf, valuesOf, type Series } from '../api/metrics';
 import { fieldNames } from '../api/tags';
 import { textOf, visible } from '../api/values';
 import { Chart } from '../parts/Chart';
 import { hue } from '../parts/colour';
-import { amount } from '../parts/format';
+import { amount, count, failedText } from '../parts/format';
 import { OnlyTheLast, Problem } from '../parts/Parts';
-import { narrowed, type Condition } from '../query/conditions';
+import { FAILED, narrowed, type Condition } from '../query/conditions';
 import { useAnswer } from '../state/answer';
 import { useMeasurable } from '../api/server';
 import type { Range } from '../state/range';
 import { change, linkTo, useView, type View } from '../state/url';
 import { Explain } from './Explain';
-import { alsoWith, leavesSpansOpen, REQUESTS, selecting } from './measured';
+import { alsoWith, fitted, leavesSpansOpen, REQUESTS, selecting } from './measured';
 import { QueryBar } from './QueryBar';
 
 const SERVICE = 'resource.service.name';
@@ -53,24 +53,31 @@ function Measures({ view, range }: { view: View; range: Range }) {
   const spans = of === 'requests' ? alsoWith(query, REQUESTS) : selecting(query);
   const { value, failure, running } = useAnswer(
     async (signal) => {
-      const [rate, errors, duration] = await Promise.all([
-        seriesOf(`${spans} | rate()`, range, signal),
-        seriesOf(`${alsoWith(spans, 'status = error')} | rate()`, range, signal),
-        seriesOf(`${spans} | quantile_over_time(duration, .5, .95, .99)`, range, signal),
+      const [failing, quantiles] = [narrowed(spans, FAILED), `${spans} | quantile_over_time(duration, .5, .95, .99)`];
+      // A range that the user has chosen stays as it is.
+      const shown = view.start ? range : await fitted(spans, range, signal);
+      const [rate, errors, duration, all, failed, overall] = await Promise.all([
+        seriesOf(`${spans} | rate()`, shown, signal),
+        seriesOf(`${failing} | rate()`, shown, signal),
+        seriesOf(quantiles, shown, signal),
+        countOf(spans, range, signal),
+        countOf(failing, range, signal),
+        valuesOf(quantiles, range, signal),
       ]);
-      return { rate, errors, duration, range };
+      const durations = Object.fromEntries(overall.map((one) => [`p${Math.round(100 * Number(labelOf(one, 'p')))}`, amount(Number(one.value ?? 0), 'seconds')]));
+      return { rate, errors, duration, range: shown, all, failed, durations };
     },
     [spans, range, view.tenant],
   );
-  const empty = value?.rate.series?.every((series) => series.samples?.every((sample) => !sample.value));
+  const empty = value?.all === 0;
   return (
     <>
       {failure !== undefined && <Problem failure={failure} />}
       {value && (
         <div class={running ? 'charts older' : 'charts'}>
-          <Chart title={of === 'requests' ? 'Requests' : 'Spans'} series={value.rate.series ?? []} range={value.range} unit="per second" />
-          <Chart title="Errors" series={value.errors.series ?? []} range={value.range} unit="per second" bad />
-          <Chart title="Duration" series={value.duration.series ?? []} range={value.range} unit="seconds" />
+          <Chart title={of === 'requests' ? 'Requests' : 'Spans'} series={value.rate.series ?? []} range={value.range} unit="per second" totals={{ all: `${value.all.toLocaleString('en')} in all` }} />
+          <Chart title="Errors" series={value.errors.series ?? []} range={value.range} unit="per second" bad totals={{ all: `${value.failed.toLocaleString('en')} in all · ${amount(value.failed / Math.max(1, value.all), 'share')}` }} />
+          <Chart title="Duration" series={value.duration.series ?? []} range={value.range} unit="seconds" totals={value.durations} />
         </div>
       )}
       {empty && !running ? (
@@ -91,22 +98,22 @@ interface Group {
   /** Undefined for spans without the field. */
   name?: string;
   condition?: Condition;
-  rate: number;
+  spans: number;
   failed: number;
   quantiles: [number, number, number];
 }
 
 const ORDERS: Record<string, (group: Group) => number> = {
-  rate: (group) => group.rate,
-  errors: (group) => group.failed / group.rate,
+  count: (group) => group.spans,
+  errors: (group) => group.failed / group.spans,
   p50: (group) => group.quantiles[0],
   p95: (group) => group.quantiles[1],
   p99: (group) => group.quantiles[2],
 };
 
 async function groupsOf(spans: string, by: string, range: Range, signal: AbortSignal): Promise<Group[]> {
-  const [rates, times] = await Promise.all([
-    valuesOf(`${spans} | rate() by (${by === 'status' ? by : `${by}, status`})`, range, signal),
+  const [counts, times] = await Promise.all([
+    valuesOf(`${spans} | count_over_time() by (${by === 'status' ? by : `${by}, status`})`, range, signal),
     valuesOf(`${spans} | quantile_over_time(duration, .5, .95, .99) by (${by})`, range, signal),
   ]);
   const groups = new Map<string, Group>();
@@ -117,37 +124,37 @@ async function groupsOf(spans: string, by: string, range: Range, signal: AbortSi
     if (!group) {
       const literal = labelLiteral({ key: by, value });
       const condition = text === undefined ? { field: by, operator: '=', value: 'nil' } : literal === undefined ? undefined : { field: by, operator: '=', value: literal };
-      group = { name: text, condition, rate: 0, failed: 0, quantiles: [0, 0, 0] };
+      group = { name: text, condition, spans: 0, failed: 0, quantiles: [0, 0, 0] };
       groups.set(JSON.stringify(text), group);
     }
     return group;
   };
-  for (const series of rates) {
+  for (const series of counts) {
     const group = groupOf(series);
-    group.rate += Number(series.value ?? 0);
+    group.spans += Number(series.value ?? 0);
     group.failed += labelOf(series, 'status') === 'error' ? Number(series.value ?? 0) : 0;
   }
   for (const series of times) {
     groupOf(series).quantiles[['0.5', '0.95', '0.99'].indexOf(labelOf(series, 'p') ?? '')] = Number(series.value ?? 0);
   }
-  return [...groups.values()].filter((group) => group.rate > 0);
+  return [...groups.values()].filter((group) => group.spans > 0);
 }
 
 /** The same figures for each value of a field; a row leads to the spans that have it. */
 function Groups({ view, spans, of, range }: { view: View; spans: string; of: string; range: Range }) {
   const by = view.by ?? (view.q?.includes(SERVICE) ? 'name' : SERVICE);
-  const order = ORDERS[view.order ?? ''] ? view.order! : 'rate';
+  const order = ORDERS[view.order ?? ''] ? view.order! : 'count';
   const [all, setAll] = useState(false);
   const { value: names = [] } = useAnswer(() => fieldNames(view.q ?? '', range), [view.q, view.tenant]);
   const answer = useAnswer((signal) => groupsOf(spans, by, range, signal), [spans, by, range, view.tenant]);
   const found = [...(answer.value ?? [])].sort((a, b) => ORDERS[order]!(b) - ORDERS[order]!(a));
-  const most = Math.max(...found.map((group) => group.rate));
+  const most = Math.max(...found.map((group) => group.spans));
   const [low, high] = [Math.min(...found.map(({ quantiles }) => quantiles[0] || Infinity)), Math.max(...found.map(({ quantiles }) => quantiles[2]))];
   const place = (seconds: number) => (100 * Math.log((seconds || low) / low)) / Math.max(1, Math.log(high / low));
   const others = names.filter((name) => !COMMON[name] && !/^(event|link|instrumentation)\.|^(trace|span|event|link|instrumentation):|uration$|^nestedSet|^root/.test(name));
   const head = (key: string, text: string) => (
     <th scope="col" aria-sort={order === key ? 'descending' : undefined}>
-      <button type="button" onClick={() => change({ order: key === 'rate' ? undefined : key }, true)}>
+      <button type="button" onClick={() => change({ order: key === 'count' ? undefined : key }, true)}>
         {text}
       </button>
     </th>
@@ -183,7 +190,7 @@ function Groups({ view, spans, of, range }: { view: View; spans: string; of: str
           <thead>
             <tr>
               <th scope="col">{COMMON[by] ?? visible(by)}</th>
-              {head('rate', 'Rate')}
+              {head('count', of === 'requests' ? 'Requests' : 'Spans')}
               {head('errors', 'Errors')}
               {head('p50', 'p50')}
               {head('p95', 'p95')}
@@ -196,6 +203,7 @@ function Groups({ view, spans, of, range }: { view: View; spans: string; of: str
           <tbody>
             {found.slice(0, all ? undefined : MOST).map((group) => {
               const inside = group.condition && narrowed(selecting(view.q ?? ''), group.condition);
+              const counted = group.condition && narrowed(spans, group.condition);
               const name = group.name === undefined ? <em>without</em> : visible(group.name) || <em>empty</em>;
               const [p50, p95, p99] = group.quantiles;
               return (
@@ -210,21 +218,27 @@ function Groups({ view, spans, of, range }: { view: View; spans: string; of: str
                     )}
                   </th>
                   <td class="rate">
-                    <i style={{ width: `${(100 * group.rate) / most}%` }} aria-hidden="true" />
-                    <span>{amount(group.rate, 'per second')}</span>
-                  </td>
-                  <td>
-                    {group.failed > 0 && inside ? (
-                      <a class="wrongs" href={linkTo({ ...times(view), q: narrowed(inside, { field: 'status', operator: '=', value: 'error' }) })} title="Show traces with these errors">
-                        {amount(group.failed / group.rate, 'share')}
+                    <i style={{ width: `${(100 * group.spans) / most}%` }} aria-hidden="true" />
+                    {counted ? (
+                      <a href={linkTo({ ...times(view), q: counted })} title="Show their traces">
+                        {group.spans.toLocaleString('en')}
                       </a>
                     ) : (
-                      <span class="none">0%</span>
+                      <span>{group.spans.toLocaleString('en')}</span>
+                    )}
+                  </td>
+                  <td>
+                    {group.failed > 0 && counted ? (
+                      <a class="wrongs" href={linkTo({ ...times(view), q: narrowed(counted, FAILED) })} title={`Show traces with ${count(group.failed, 'error')}`}>
+                        {failedText(group.failed, group.spans)}
+                      </a>
+                    ) : (
+                      <span class="none">{failedText(group.failed, group.spans)}</span>
                     )}
                   </td>
                   <td>{amount(p50, 'seconds')}</td>
                   <td>{amount(p95, 'seconds')}</td>
-                  <td>{inside ? <a href={linkTo({ ...times(view), q: inside, order: 'longest' })} title="Show the longest traces">{amount(p99, 'seconds')}</a> : amount(p99, 'seconds')}</td>
+                  <td>{counted ? <a href={linkTo({ ...times(view), q: counted, order: 'longest' })} title="Show the longest traces">{amount(p99, 'seconds')}</a> : amount(p99, 'seconds')}</td>
                   <td class="spread" aria-hidden="true">
                     <i style={{ left: `${place(p50)}%`, right: `${100 - place(p99)}%` }} />
                     <i class="most" style={{ left: `${place(p95)}%` }} />

@@ -1,10 +1,13 @@
 import { fieldName } from '../api/tags';
 import { literalOf, textOf, visible, type Attribute } from '../api/values';
+import { LongText } from '../parts/LongText';
 import { Copy, CopyIcon } from '../parts/Parts';
 import { narrowed, type Condition } from '../query/conditions';
 import { linkTo, useView, type View } from '../state/url';
 import { laidOut } from '../trace/laidOut';
 
+/** Longer values get the whole width. */
+const SHORT = 32;
 /** The attribute in which the distributor lists the keys that it has truncated. */
 const TRUNCATED = 'tempo.truncated_attributes';
 
@@ -23,7 +26,7 @@ export function Fields({ attributes, scope, filter = '' }: { attributes: Attribu
         const literal = literalOf(value);
         const field = fieldName(scope, key);
         return (
-          <div>
+          <div class={textOf(value).length > SHORT ? 'long' : ''}>
             <dt>
               <FieldName name={key} />
             </dt>
@@ -86,5 +89,5 @@ export function Text({ text }: { text: string }) {
       </a>
     );
   }
-  return <>{visible(laidOut(text))}</>;
+  return <LongText text={laidOut(text)} />;
 }

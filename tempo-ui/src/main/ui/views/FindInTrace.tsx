@@ -1,9 +1,12 @@
+import { useEffect, useState } from 'preact/hooks';
+
 import { count } from '../parts/format';
 import { useAnswer } from '../state/answer';
 import { change, useView } from '../state/url';
 import type { OpenTrace } from '../trace/openTrace';
 
 const NONE = new Int32Array();
+const PAUSE_MILLIS = 200;
 
 /** The places of the spans with a text, or that a filter matches; undefined while they are looked for, none if that fails. */
 export function useFound(open: OpenTrace, find: string): { places: Int32Array | undefined; failure: unknown } {
@@ -17,6 +20,13 @@ export function FindInTrace({ places, selected, onStep }: { places: Int32Array |
   const find = view.find ?? '';
   const matches = places?.length ?? 0;
   const position = (places?.indexOf(selected) ?? -1) + 1;
+  const [typed, setTyped] = useState(find);
+  useEffect(() => setTyped(find), [find]);
+  useEffect(() => {
+    // An unfinished filter would only give an error.
+    const timer = typed !== find && !/^\s*\{(?![^]*\}\s*$)/.test(typed) ? setTimeout(() => change({ find: typed }, true), PAUSE_MILLIS) : undefined;
+    return () => clearTimeout(timer);
+  }, [typed]);
   return (
     <div class="find" role="search">
       <input
@@ -24,11 +34,13 @@ export function FindInTrace({ places, selected, onStep }: { places: Int32Array |
         type="search"
         aria-label="Find in this trace"
         placeholder="Find text or { status = error }"
-        value={find}
-        onChange={(event) => change({ find: event.currentTarget.value }, true)}
+        value={typed}
+        onInput={(event) => setTyped(event.currentTarget.value)}
         onKeyDown={(event) => {
           if (event.key === 'Enter' && event.currentTarget.value === find) {
             onStep(!event.shiftKey);
+          } else if (event.key === 'Enter') {
+            change({ find: event.currentTarget.value }, true);
           }
         }}
       />

@@ -1,14 +1,17 @@
 import type { TargetedKeyboardEvent } from 'preact';
 
-import type { FoundSpan, FoundTrace } from '../api/search';
-import { textOf, visible } from '../api/values';
-import { count, duration, time } from '../parts/format';
+import type { FoundTrace } from '../api/search';
+import { textAt, textOf, visible } from '../api/values';
+import { Failure } from '../parts/Failure';
+import { count, duration, shortened, time } from '../parts/format';
 import { Service } from '../parts/Parts';
-import { filterOf, wantsTraces } from '../query/conditions';
+import { conditionText, FAILED, filterOf, wantsTraces } from '../query/conditions';
 import { stagesOf } from '../query/stages';
 import { linkTo, type View } from '../state/url';
+import { ColumnNames, keyOf } from './Columns';
 
 const NO_ROOT = '<root span not yet received>';
+const MOST_SERVICES = 3;
 
 export function newestFirst(traces: FoundTrace[]): FoundTrace[] {
   return [...traces].sort((a, b) => (BigInt(a.startTimeUnixNano) < BigInt(b.startTimeUnixNano) ? 1 : -1));
@@ -18,14 +21,23 @@ export function startMillis(trace: FoundTrace): number {
   return Number(BigInt(trace.startTimeUnixNano) / 1_000_000n);
 }
 
+export function nanosOf(trace: FoundTrace): number {
+  return Number(trace.durationNanos ?? 1e6 * (trace.durationMs ?? 0));
+}
+
 export function hasErrors(trace: FoundTrace): boolean {
   return Object.values(trace.serviceStats ?? {}).some(({ errorCount }) => errorCount);
+}
+
+/** Whether a query asks only for failed spans. The cause says more than some of these, and a trace marks them anyway. */
+function onlyFailed(query: string): boolean {
+  return stagesOf(query).columns.length === 0 && filterOf(query)?.map(conditionText).join() === conditionText(FAILED);
 }
 
 /** A link to a trace that marks in it what the search was for. */
 export function traceLink(trace: FoundTrace, view: View, span?: string): string {
   const query = view.q ?? '';
-  const filter = filterOf(query)?.length ? stagesOf(query).spans : undefined;
+  const filter = filterOf(query)?.length && !onlyFailed(query) ? stagesOf(query).spans : undefined;
   return linkTo({ ...view, p: 'trace', id: trace.traceID, find: filter, span });
 }
 
@@ -36,32 +48,50 @@ interface Props {
   chosen?: string[];
   /** Without it, none can be chosen. */
   onChoose?(ids: string[]): void;
+  /** Called with the address of a link before it is followed. */
+  onOpen?(link: string): void;
 }
 
 /** The list of results. */
-export function Found({ traces, view, chosen = [], onChoose }: Props) {
+export function Found({ traces, view, chosen = [], onChoose, onOpen }: Props) {
   const choose = (id: string) => onChoose?.(chosen.includes(id) ? chosen.filter((one) => one !== id) : [...chosen, id].slice(-2));
-  const longest = Math.max(1, ...traces.map((trace) => trace.durationMs ?? 0));
-  const filtered = !wantsTraces(view.q ?? '');
+  const longest = traces.reduce((most, trace) => Math.max(most, nanosOf(trace)), 1);
+  const query = view.q ?? '';
+  const { columns } = stagesOf(query);
   return (
-    <ol class="found" style={{ '--columns': String(stagesOf(view.q ?? '').columns.length) }} onKeyDown={moveFocus}>
-      {traces.map((trace) => (
-        <li key={trace.traceID}>
-          {onChoose && (
-            <label class="choose" title="Compare">
-              <input
-                type="checkbox"
-                aria-label={`Compare ${visible(trace.rootTraceName ?? '')} of ${time(startMillis(trace), true)}`}
-                checked={chosen.includes(trace.traceID)}
-                onChange={() => choose(trace.traceID)}
-              />
-            </label>
-          )}
-          <Row trace={trace} longest={longest} view={view} />
-          {filtered && <Matches trace={trace} view={view} />}
-        </li>
-      ))}
-    </ol>
+    <div class={onChoose ? 'results' : 'results fixed'}>
+      <div class="headings" aria-hidden="true">
+        <span>Start</span>
+        <span>Trace</span>
+        <span>Duration</span>
+        <span class="many">Spans</span>
+        <span class="services">Services</span>
+      </div>
+      {columns.length > 0 && <ColumnNames columns={columns} />}
+      <ol class="found" style={{ '--columns': String(columns.length) }} onKeyDown={moveFocus} onClick={({ target }) => onOpen?.((target as Element).closest('a')?.getAttribute('href') ?? '')}>
+        {traces.map((trace) => (
+          <li key={trace.traceID}>
+            {onChoose && (
+              <label class="choose" title="Compare">
+                <input
+                  type="checkbox"
+                  aria-label={`Compare ${visible(trace.rootTraceName ?? '')} of ${time(startMillis(trace), true)}`}
+                  checked={chosen.includes(trace.traceID)}
+                  onChange={() => choose(trace.traceID)}
+                />
+              </label>
+            )}
+            <Row trace={trace} longest={longest} view={view} />
+            {trace.cause && (
+              <a class="cause" href={traceLink(trace, view, trace.cause.spanID)}>
+                <Failure cause={trace.cause} />
+              </a>
+            )}
+            {!wantsTraces(query) && !(trace.cause && onlyFailed(query)) && <Matches trace={trace} view={view} />}
+          </li>
+        ))}
+      </ol>
+    </div>
   );
 }
 
@@ -77,78 +107,68 @@ function moveFocus(event: TargetedKeyboardEvent<HTMLElement>): void {
 }
 
 function Row({ trace, longest, view }: { trace: FoundTrace; longest: number; view: View }) {
-  const stats = Object.entries(trace.serviceStats ?? {});
+  const stats = Object.entries(trace.serviceStats ?? {}).sort(([, a], [, b]) => (b.spanCount ?? 0) - (a.spanCount ?? 0));
   const spans = stats.reduce((sum, [, { spanCount = 0 }]) => sum + spanCount, 0);
-  const failed = stats.filter(([, { errorCount = 0 }]) => errorCount > 0).sort((a, b) => b[1].errorCount! - a[1].errorCount!);
-  const millis = trace.durationMs ?? 0;
-  const root = trace.rootServiceName ?? '';
+  const errors = stats.reduce((sum, [, { errorCount = 0 }]) => sum + errorCount, 0);
+  const rootless = trace.rootServiceName === NO_ROOT;
+  const first = (rootless ? stats[0]?.[0] : trace.rootServiceName) ?? '';
+  const others = stats.map(([name]) => name).filter((name) => name !== first);
   return (
     <a href={traceLink(trace, view)}>
       <time>{time(startMillis(trace), true)}</time>
       <span class="what">
-        {root === NO_ROOT ? <em>its first span has not arrived</em> : <Service name={root || 'unnamed'} />} <b>{visible(trace.rootTraceName ?? '')}</b>
+        <Service name={first || 'unnamed'} /> {rootless ? <em>the root span has not arrived</em> : <b>{visible(trace.rootTraceName ?? '')}</b>}
+        {errors > 0 && <span class="badge">{count(errors, 'error')}</span>}
       </span>
       <span class="long">
-        <i style={{ width: `${Math.max(1, (100 * millis) / longest)}%` }} />
-        <span>{millis === 0 ? '< 1 ms' : duration(millis * 1e6)}</span>
+        <i style={{ width: `${Math.max(1, (100 * nanosOf(trace)) / longest)}%` }} />
+        <span>{duration(nanosOf(trace))}</span>
       </span>
-      <span class="many">{count(spans, 'span')}</span>
-      <span class="failed">
-        {failed.length > 0 && (
-          <>
-            <span class="badge">{count(failed.reduce((sum, [, s]) => sum + s.errorCount!, 0), 'error')}</span>
-            <span class="in">
-              {visible(failed[0]![0])}
-              {failed.length > 1 && ` +${failed.length - 1}`}
-            </span>
-          </>
-        )}
+      <span class="many">
+        {spans.toLocaleString('en')}
+        <span class="unseen"> spans</span>
+      </span>
+      <span class="services" title={visible([first, ...others].join(', '))}>
+        {others.slice(0, MOST_SERVICES).map((name) => (
+          <Service name={name || 'unnamed'} />
+        ))}
+        {others.length > MOST_SERVICES && <span>{`+${others.length - MOST_SERVICES}`}</span>}
       </span>
     </a>
   );
 }
 
-/** The spans that were searched for, with the values of the columns, and of what the query compares. */
+/** The spans that were searched for, with the values of the columns, and of what the query compares. Without columns, one span stands for all. */
 function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
   const columns = stagesOf(view.q ?? '').columns.map(keyOf);
   // What the query itself says is no news.
   const equal = (filterOf(view.q ?? '') ?? []).filter(({ operator }) => operator === '=').map(({ field }) => keyOf(field));
-  const known = ['name', 'service.name', 'status', ...columns, ...equal];
+  const known = ['name', 'service.name', 'status', 'nestedSetParent', ...columns, ...equal];
   return (trace.spanSets ?? []).map(({ spans = [], matched = 0, attributes = [] }) => (
     <ul class="matches">
       {attributes.length > 0 && <li class="rest">{attributes.map(({ key, value }) => visible(`${key.replace(/^by\((.*)\)$/, '$1')} = ${textOf(value)}`)).join(', ')}</li>}
-      {spans.map((span) => (
+      {(columns.length > 0 ? spans : spans.slice(0, 1)).map((span, i, shown) => (
         <li key={span.spanID}>
-          <a href={traceLink(trace, view, span.spanID)} class={valueOf(span, 'status') === 'error' ? 'wrong' : undefined}>
+          <a href={traceLink(trace, view, span.spanID)} class={textAt(span.attributes, 'status') === 'error' ? 'wrong' : undefined}>
             <span class="what">
-              <Service name={valueOf(span, 'service.name') ?? 'unnamed'} />
-              <span>{visible(span.name ?? valueOf(span, 'name') ?? span.spanID)}</span>
+              <Service name={textAt(span.attributes, 'service.name') || 'unnamed'} />
+              <span>{visible(span.name ?? span.spanID)}</span>
               <span class="took">{duration(Number(span.durationNanos ?? 0))}</span>
+              {i === shown.length - 1 && matched > shown.length && <span class="took more">{`and ${(matched - shown.length).toLocaleString('en')} more`}</span>}
               {(span.attributes ?? [])
                 .filter(({ key }) => !known.includes(key))
                 .map(({ key, value }) => (
-                  <code>{visible(`${key}=${textOf(value)}`)}</code>
+                  <code>{visible(`${key}=${shortened(textOf(value).replace(/\s+/g, ' '), 80)}`)}</code>
                 ))}
             </span>
             {columns.map((column) => (
               <span class="value" data-name={column}>
-                {visible(valueOf(span, column) ?? '')}
+                {visible(textAt(span.attributes, column) ?? '')}
               </span>
             ))}
           </a>
         </li>
       ))}
-      {matched > spans.length && <li class="rest">{`and ${matched - spans.length} more`}</li>}
     </ul>
   ));
-}
-
-/** The name that a field has in results. */
-export function keyOf(field: string): string {
-  return field.replace(/^(parent\.)?(span|resource|event|link|instrumentation)?\./, '').replace(/^"(.*)"$/, '$1');
-}
-
-function valueOf(span: FoundSpan, key: string): string | undefined {
-  const attribute = span.attributes?.find((one) => one.key === key);
-  return attribute && textOf(attribute.value);
 }

@@ -44,7 +44,7 @@ export function Heatmap({ density, noun, ...chosen }: Props) {
             shade.failed += failed ? box(cut, bottom) : '';
           }
           return shades.map(({ fine, failed }, i) => (
-            <g class="heat" fill-opacity={(i + 1.5) / (SHADES + 0.5)}>
+            <g class="heat" style={{ '--density': String(i / (SHADES - 1)) }}>
               <path d={fine} />
               <path class="bad" d={failed} />
             </g>

@@ -2,7 +2,9 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { ApiError, askJson } from '../api/client';
 import type { FoundTrace, SearchAnswer } from '../api/search';
+import { forServer } from '../api/words';
 import { count } from '../parts/format';
+import { rangeOf } from '../state/range';
 import { useView } from '../state/url';
 import { Found, hasErrors, newestFirst } from './Found';
 import { QueryBar } from './QueryBar';
@@ -49,7 +51,7 @@ export function Live() {
     const look = async () => {
       try {
         const limit = cursor === '0' ? FIRST : AT_ONCE;
-        const answer = await askJson<SearchAnswer & { cursor: string }>('api/search', { q: withKnown(query), limit, cursor }, control.signal);
+        const answer = await askJson<SearchAnswer & { cursor: string }>('api/search', { q: await forServer(withKnown(query), rangeOf({})), limit, cursor }, control.signal);
         const first = cursor === '0';
         cursor = answer.cursor;
         setArrived((old) => merged(old, newestFirst(answer.traces ?? []), first, still.current));

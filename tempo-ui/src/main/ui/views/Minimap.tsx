@@ -1,4 +1,4 @@
-import type { ComponentChildren } from 'preact';
+import type { ComponentChildren, RefObject } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 
 import { hue } from '../parts/colour';
@@ -7,12 +7,23 @@ import { change } from '../state/url';
 import { ABSENT, ERROR, serviceOf, type Trace } from '../trace/model';
 import type { Window } from './SpanTree';
 
+/** Among more spans, failed ones are drawn larger. */
+const FEW = 100;
 const LEAST_DRAG = 0.005;
 /** More lines would hide each other. */
 const MOST_LINES = 1500;
 
+interface Props {
+  trace: Trace;
+  errors: ArrayLike<number>;
+  window: Window;
+  /** Gets the element that marks the rows in view. */
+  inView: RefObject<HTMLElement>;
+  children: ComponentChildren;
+}
+
 /** The whole trace at a glance. Dragging over a part of it zooms into that time. */
-export function Minimap({ trace, errors, window, children }: { trace: Trace; errors: ArrayLike<number>; window: Window; children: ComponentChildren }) {
+export function Minimap({ trace, errors, window, inView, children }: Props) {
   const area = useRef<HTMLDivElement>(null);
   const [drag, setDrag] = useState<[number, number]>();
   const whole = Math.max(1, trace.duration);
@@ -54,6 +65,7 @@ export function Minimap({ trace, errors, window, children }: { trace: Trace; err
         onPointerCancel={() => setDrag(undefined)}
       >
         {drawing}
+        <b ref={inView} />
         {(zoomed || drag) && <i style={{ left: `${100 * from}%`, width: `${100 * (to - from)}%` }} />}
       </div>
     </div>
@@ -87,7 +99,7 @@ function Drawing({ trace, errors, whole }: { trace: Trace; errors: ArrayLike<num
   return (
     <svg viewBox="0 0 1000 100" preserveAspectRatio="none">
       {[...lines].map(([service, parts]) => (
-        <path d={parts.join('')} class={service === '' ? 'bad' : ''} style={hue(service)} />
+        <path d={parts.join('')} class={service === '' ? (trace.count > FEW ? 'bad rare' : 'bad') : ''} style={service === '' ? undefined : hue(service)} />
       ))}
     </svg>
   );

@@ -1,14 +1,14 @@
 import { useEffect, useState } from 'preact/hooks';
 
-import { askJson } from '../api/client';
-import type { SearchAnswer } from '../api/search';
+import { tracesOf } from '../api/search';
 import { visible } from '../api/values';
 import { time } from '../parts/format';
 import { Copy } from '../parts/Parts';
 import { conditionText, filterOf, queryOf, type Condition } from '../query/conditions';
-import { stagesOf } from '../query/stages';
+import { stagesOf, written } from '../query/stages';
+import { variantsOf } from '../query/typed';
 import type { Range } from '../state/range';
-import { linkTo, type View } from '../state/url';
+import { currentView, linkTo, type View } from '../state/url';
 import { startMillis } from './Found';
 
 const REACHES_BACK = 7 * 86400;
@@ -16,11 +16,19 @@ const DAY = 86400;
 const LOOK_AGAIN_MILLIS = 2000;
 
 /** Times are those of a newest trace, in unix milliseconds. */
-type Reason = { kind: 'no spans' } | { kind: 'none then'; newest: number } | { kind: 'none match'; conditions: Condition[]; last?: number };
+type Reason = { kind: 'no spans' } | { kind: 'none then'; newest: number } | { kind: 'none match'; conditions: Condition[]; variants: string[]; last?: number };
 
 async function newestOf(query: string, range: Range, signal: AbortSignal): Promise<number | undefined> {
-  const { traces } = await askJson<SearchAnswer>('api/search', { q: query, limit: 1, ...range }, signal);
-  return traces?.[0] && startMillis(traces[0]);
+  const [newest] = await tracesOf({ query, range, limit: 1 }, signal);
+  return newest && startMillis(newest);
+}
+
+/** Queries that differ from this one in a single condition, and that find something. */
+async function variantsThatMatch(query: string, range: Range, signal: AbortSignal): Promise<string[]> {
+  const conditions = filterOf(query) ?? [];
+  const variants = conditions.flatMap((old) => variantsOf(old).map((variant) => queryOf(conditions.map((one) => (one === old ? variant : one)))));
+  const found = await Promise.all(variants.map((variant) => newestOf(variant, range, signal).catch(() => undefined)));
+  return variants.filter((_, i) => found[i] !== undefined).map((spans) => written({ ...stagesOf(query), spans }));
 }
 
 /** Which conditions keep a query from finding anything: each of them alone is one too many. */
@@ -42,7 +50,8 @@ export function Nothing({ view, range, onSpans }: { view: View; range: Range; on
     const look = async () => {
       const now = Math.ceil(Date.now() / 1000);
       if (query && (await newestOf('{}', range, signal))) {
-        setReason({ kind: 'none match', conditions: await tooMany(query, range, signal) });
+        const [conditions, variants] = await Promise.all([tooMany(query, range, signal), variantsThatMatch(query, range, signal)]);
+        setReason({ kind: 'none match', conditions, variants });
         const last = range.start > now - DAY ? await newestOf(stagesOf(query).spans, { start: now - DAY, end: now }, signal) : undefined;
         setReason((known) => (known?.kind === 'none match' ? { ...known, last } : known));
         return;
@@ -80,11 +89,19 @@ export function Nothing({ view, range, onSpans }: { view: View; range: Range; on
       </div>
     );
   }
-  const { conditions, last } = reason;
+  const { conditions, variants, last } = reason;
   return (
     <div class="nothing">
       <h1>No span matches</h1>
       <p>There are traces in this time, but none with all that the query asks for.</p>
+      {variants.map((variant) => (
+        <p class="correction">
+          Did you mean
+          <a class="chip" href={linkTo({ ...view, q: variant })}>
+            <code>{visible(variant)}</code>
+          </a>
+        </p>
+      ))}
       {conditions.length > 0 && (
         <p>
           Some match without{' '}
@@ -119,18 +136,28 @@ function hourAround(millis: number, view: View): string {
 }
 
 function FirstSpan() {
-  const [one] = useState(oneSpan);
+  const endpoint = `http://${location.hostname}:4318`;
+  // The tenant comes from the address, and ends up in a shell.
+  const tenant = currentView().tenant?.replace(/[^\w.-].*/s, '');
+  const [one] = useState(() => oneSpan(endpoint, tenant));
+  const variables = [`EXPORTER_OTLP_ENDPOINT=${endpoint}`, 'EXPORTER_OTLP_PROTOCOL=http/protobuf', ...(tenant ? [`EXPORTER_OTLP_HEADERS=X-Scope-OrgID=${tenant}`] : []), 'METRICS_EXPORTER=none', 'LOGS_EXPORTER=none'];
   return (
     <div class="nothing first">
       <h1>Waiting for the first span</h1>
-      <p>
-        Applications with OpenTelemetry need no setting when they run on this machine: they send to port 4318 or 4317. Others need{' '}
-        <code>{`OTEL_EXPORTER_OTLP_ENDPOINT=http://${location.hostname}:4318`}</code>.
-      </p>
-      <p>To see how it looks, send example traces:</p>
-      <Command text="./tempo loadgen --spans 1000" />
-      <p>or a single span:</p>
+      <p>Start an application with OpenTelemetry and these settings. This server takes only traces, so the last two switch the other exports off.</p>
+      <Command text={variables.map((variable) => `export OTEL_${variable}`).join('\n')} />
+      {['localhost', '127.0.0.1', '[::1]'].includes(location.hostname) && (
+        <p>
+          From another machine or a container, put this machine's address in place of <code>{location.hostname}</code>, and start the server with{' '}
+          <code>-distributor.receivers.otlp.http.endpoint=0.0.0.0:4318</code>.
+        </p>
+      )}
+      <p>Or send a single span:</p>
       <Command text={one} />
+      <p>
+        To look around first, stop this server and start it with the command <code>demo</code>. An example shop then sends traces.
+      </p>
+      <Command text="java -jar tempo.jar demo" />
       <p class="hint" role="status">
         The first trace appears here by itself.
       </p>
@@ -149,11 +176,12 @@ function Command({ text }: { text: string }) {
   );
 }
 
-function oneSpan(): string {
+function oneSpan(endpoint: string, tenant: string | undefined): string {
   const hex = (bytes: number) => Array.from(crypto.getRandomValues(new Uint8Array(bytes)), (b) => b.toString(16).padStart(2, '0')).join('');
   const end = BigInt(Date.now()) * 1_000_000n;
   const span = { traceId: hex(16), spanId: hex(8), name: 'hello', kind: 2, startTimeUnixNano: String(end - 42_000_000n), endTimeUnixNano: String(end) };
   const resource = { attributes: [{ key: 'service.name', value: { stringValue: 'shell' } }] };
   const body = { resourceSpans: [{ resource, scopeSpans: [{ spans: [span] }] }] };
-  return `curl http://${location.hostname}:4318/v1/traces -H 'Content-Type: application/json' -d '${JSON.stringify(body)}'`;
+  const header = tenant ? ` -H 'X-Scope-OrgID: ${tenant}'` : '';
+  return `curl ${endpoint}/v1/traces -H 'Content-Type: application/json'${header} -d '${JSON.stringify(body)}'`;
 }

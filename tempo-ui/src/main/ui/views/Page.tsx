@@ -6,9 +6,11 @@ import { currentSettings, prefer, useSettings, type Settings } from '../state/se
 import { linkTo, show, useView } from '../state/url';
 import { Account } from './Account';
 import { Search } from './Search';
+import { TimeMenu } from './TimeMenu';
 
 const TraceView = later(() => import('./TraceView').then((view) => view.TraceView));
 const VIEWS: Record<string, ReturnType<typeof later>> = {
+  errors: later(() => import('./Errors').then((view) => view.Errors)),
   explore: later(() => import('./Explore').then((view) => view.Explore)),
   map: later(() => import('./ServiceMap').then((view) => view.ServiceMap)),
   live: later(() => import('./Live').then((view) => view.Live)),
@@ -29,13 +31,17 @@ export function Page() {
   useEffect(() => {
     const pressed = (event: KeyboardEvent) => {
       const typing = event.target instanceof Element && event.target.closest('input, textarea, select, dialog');
-      if (typing || event.ctrlKey || event.metaKey || event.altKey || currentSettings().letters === 'off') {
+      if (typing || event.ctrlKey || event.metaKey || event.altKey) {
         return;
       }
-      if (event.key === '/') {
+      const letters = currentSettings().letters === 'on';
+      if (event.key === 'ArrowDown' && event.target === document.body && focusContent()) {
         event.preventDefault();
-        document.querySelector<HTMLElement>('#query, #find')?.focus();
-      } else if (event.key === '?') {
+      } else if (event.key === '/' && letters) {
+        event.preventDefault();
+        const field = document.querySelector<HTMLElement>('#query, #find');
+        (field?.shadowRoot?.querySelector<HTMLElement>('.cm-content') ?? field)?.focus();
+      } else if (event.key === '?' && letters) {
         help.current?.showModal();
       }
     };
@@ -60,6 +66,9 @@ export function Page() {
   return (
     <>
       <header class="top">
+        <button type="button" class="main skip" onClick={() => focusContent() || document.querySelector('main')!.focus()}>
+          Skip to the results
+        </button>
         <a class="brand" href={linkTo({})} aria-label="tempo, newest traces">
           <img src="icon.svg" alt="" width="22" height="22" /> tempo
         </a>
@@ -74,9 +83,7 @@ export function Page() {
           <input name="id" aria-label="Open a trace by its id" placeholder="Trace id" spellcheck={false} autocomplete="off" onInput={(event) => event.currentTarget.setCustomValidity('')} />
         </form>
         <Account />
-        <button type="button" class="quiet" title="Time zone" onClick={() => prefer({ zone: settings.zone === 'utc' ? 'local' : 'utc' })}>
-          {settings.zone === 'utc' ? 'UTC' : 'Local time'}
-        </button>
+        <TimeMenu />
         <button type="button" class="quiet icon" aria-label={`Colours: ${theme}`} title={`Colours: ${theme}`} onClick={() => prefer({ theme: nextTheme })}>
           {settings.theme === 'light' ? '☀' : settings.theme === 'dark' ? '☾' : '◐'}
         </button>
@@ -84,15 +91,15 @@ export function Page() {
           ?
         </button>
       </header>
-      <main class={page}>
+      <main class={page} tabIndex={-1}>
         {/* Where nothing is as large as a heading. */}
-        {['search', 'explore', 'map', 'live'].includes(page) && <h1 class="unseen">{LINKS.find(([name]) => name === page)?.[1]}</h1>}
+        {['search', 'errors', 'explore', 'map', 'live'].includes(page) && <h1 class="unseen">{LINKS.find(([name]) => name === page)?.[1]}</h1>}
         {page === 'trace' ? <TraceView key={view.id} /> : <Shown />}
       </main>
       <dialog ref={help} aria-labelledby="help-title">
         <h2 id="help-title">Help</h2>
         <p>
-          Type plain words to find spans by name, or conditions in TraceQL, such as <code>{'{ status = error && duration > 1s }'}</code>. Every view is a link:
+          Type words to find spans by their names, values and messages, <code>key=value</code> for one field, or TraceQL, such as <code>{'{ status = error && duration > 1s }'}</code>. Every view is a link:
           copy the address to share it.
         </p>
         <table>
@@ -119,8 +126,16 @@ export function Page() {
   );
 }
 
+/** Moves the focus to the first result or to the spans; false if the view has neither. */
+function focusContent(): boolean {
+  const first = document.querySelector<HTMLElement>('.found a, .error-groups a, .waterfall');
+  first?.focus();
+  return first !== null;
+}
+
 const LINKS = [
   ['search', 'Search'],
+  ['errors', 'Errors'],
   ['explore', 'Explore'],
   ['map', 'Map'],
   ['live', 'Live'],
@@ -129,10 +144,11 @@ const LINKS = [
 
 const KEYS = [
   ['/', 'go to the query, or in a trace to the search in it'],
-  ['↑ ↓', 'in a trace: the span above or below'],
+  ['↑ ↓', 'the result or span above or below'],
   ['← →', 'fold or unfold the spans below a span'],
   ['Enter', 'open or close the details of a span'],
   ['n p', 'next or previous match'],
-  ['e', 'next error'],
+  ['e', 'the cause of a failure, then the next error'],
+  ['+ − 0', 'in the map: zoom in, zoom out, fit'],
   ['Esc', 'close the details'],
 ];

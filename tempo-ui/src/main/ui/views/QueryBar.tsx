@@ -1,12 +1,16 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import { ApiError } from '../api/client';
+import { fieldNames } from '../api/tags';
+import { visible } from '../api/values';
 import { Problem } from '../parts/Parts';
 import { Builder } from '../query/Builder';
-import { filterOf, traceIdIn, understood } from '../query/conditions';
+import { filterOf, traceIdIn } from '../query/conditions';
 import { Library } from '../query/Library';
-import { useMistake } from '../query/mistake';
+import { useCorrection, useMistake } from '../query/mistake';
 import { QueryBox } from '../query/QueryBox';
+import { isPlain, understood } from '../query/typed';
+import { usePartial } from '../state/partial';
 import { rangeOf } from '../state/range';
 import { change, currentView, show, type View } from '../state/url';
 import { RangeField } from './RangeField';
@@ -28,16 +32,21 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain }: P
   useEffect(() => setDraft(query), [query]);
   const refused = failure instanceof ApiError && failure.status === 400 && draft === query;
   const mistake = useMistake(draft, refused);
+  const [runs, setRuns] = useState(0);
+  const partial = usePartial([query, view.since, view.start, view.end, view.tab, view.by, view.sel, view.tenant, runs]);
   const range = () => rangeOf(currentView());
-  const run = (typed: string) => {
+  const wrong = mistake === 'unknown' ? undefined : mistake;
+  const correction = useCorrection(wrong || draft === query ? draft : '', range);
+  const run = async (typed: string) => {
     const id = traceIdIn(typed);
     if (id) {
       show({ p: 'trace', id });
       return;
     }
-    const meant = understood(typed);
+    const meant = understood(typed, isPlain(typed) && /[=<>~]/.test(typed) ? await fieldNames('', range()) : []);
     setDraft(meant);
     if (meant === (currentView().q ?? '')) {
+      setRuns(runs + 1);
       onAgain();
     } else {
       change({ q: meant, limit: undefined });
@@ -48,7 +57,7 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain }: P
       <section class="ask" aria-label="Query">
         <div class="line">
           <div class="query">
-            <QueryBox text={draft} range={range} mistake={mistake === 'unknown' ? undefined : mistake} onChange={setDraft} onRun={run} />
+            <QueryBox text={draft} range={range} mistake={wrong && correction ? { ...wrong, message: '' } : wrong} onChange={setDraft} onRun={run} />
             <Library query={draft} onRun={run} />
           </div>
           {!timeless && <RangeField view={view} />}
@@ -56,8 +65,17 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain }: P
             {action}
           </button>
         </div>
+        {correction && (
+          <p class="correction" role="status">
+            {wrong ? 'This is not valid TraceQL. Did you mean' : 'A duration without a unit is in nanoseconds. Did you mean'}
+            <button type="button" class="chip" onClick={() => run(correction)}>
+              <code>{visible(correction)}</code>
+            </button>
+          </p>
+        )}
         {(!mistake || filterOf(query)) && <Builder query={filterOf(draft) ? draft : query} range={range} onRun={run} />}
       </section>
+      {partial && <p class="note">{`The figures are partial: ${visible(partial)}`}</p>}
       {failure !== undefined && !mistake && <Problem failure={failure} />}
     </>
   );

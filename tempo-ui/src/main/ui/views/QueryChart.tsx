@@ -19,7 +19,6 @@ export function QueryChart({ query, range }: { query: string; range: Range }) {
     <section class="measured">
       {value && <Chart title={calculates(value.query) ? value.query : stagesOf(value.query).measure.replace(/^\|\s*/, '')} series={value.series ?? []} range={value.range} unit={unitOf(value.query)} height={230} />}
       <OnlyTheLast length={value?.only} />
-      {value?.message && <p class="hint">{value.message}</p>}
     </section>
   );
 }

@@ -1,8 +1,7 @@
 import { useState } from 'preact/hooks';
 
-import { time } from '../parts/format';
+import { time, zoneOffset } from '../parts/format';
 import { focusFirst } from '../parts/Parts';
-import { currentSettings } from '../state/settings';
 import { DEFAULT_SINCE, rangeOf } from '../state/range';
 import { change, type View } from '../state/url';
 
@@ -66,16 +65,13 @@ export function RangeField({ view }: { view: View }) {
   );
 }
 
-function utc(): boolean {
-  return currentSettings().zone === 'utc';
-}
-
 /** A time as the field writes it, in the zone of the other times. */
 function fieldText(seconds: number): string {
-  const shift = utc() ? 0 : new Date(seconds * 1000).getTimezoneOffset() * 60;
-  return new Date((seconds - shift) * 1000).toISOString().slice(0, 19);
+  return new Date(seconds * 1000 + zoneOffset(seconds * 1000)).toISOString().slice(0, 19);
 }
 
 function secondsAt(text: string): number {
-  return Math.floor(Date.parse(utc() ? `${text}Z` : text) / 1000);
+  const clock = Date.parse(`${text}Z`);
+  // The second look-up matters in the hours around a change of daylight saving time.
+  return Math.floor((clock - zoneOffset(clock - zoneOffset(clock))) / 1000);
 }

@@ -4,7 +4,7 @@ import { duration } from '../parts/format';
 import type { View } from '../state/url';
 import { rowsFor } from './density';
 import { DurationChart } from './DurationChart';
-import { hasErrors, startMillis, traceLink } from './Found';
+import { hasErrors, nanosOf, startMillis, traceLink } from './Found';
 import { SelectionMenu, type Chosen } from './SelectionMenu';
 
 const COLUMNS = 60;
@@ -14,19 +14,21 @@ export function Scatter({ traces, view, ...chosen }: { traces: FoundTrace[]; vie
   const dots = traces.map((trace) => ({
     trace,
     at: startMillis(trace),
-    nanos: Math.max(0.5, trace.durationMs ?? 0) * 1e6,
+    nanos: Math.max(1000, nanosOf(trace)),
     failed: hasErrors(trace),
   }));
   const starts = dots.map(({ at }) => at);
   // They can be from a small part of the time that was searched.
   const [first, last] = [Math.min(...starts), Math.max(...starts)];
   const margin = Math.max(500, (last - first) * 0.03);
-  const step = (last - first + 2 * margin) / COLUMNS;
+  // Columns are whole seconds, as the ranges of searches are.
+  const [start, end] = [1000 * Math.floor((first - margin) / 1000), last + margin];
+  const step = 1000 * Math.ceil((end - start) / COLUMNS / 1000);
   const powers = dots.map(({ nanos }) => Math.log2(nanos));
   return (
     <DurationChart
       label="Traces by time and duration"
-      times={Array.from({ length: COLUMNS + 1 }, (_, i) => Math.round(first - margin + i * step))}
+      times={Array.from({ length: Math.ceil((end - start) / step) + 1 }, (_, i) => start + i * step)}
       durations={rowsFor(Math.floor(Math.min(...powers) - 0.2), Math.ceil(Math.max(...powers) + 0.2))}
       menu={(selection) => {
         const inside = dots.filter(({ at, nanos }) => at >= selection.from && at < selection.to && nanos > (selection.over ?? 0) && nanos <= (selection.upTo ?? Infinity));
@@ -39,7 +41,7 @@ export function Scatter({ traces, view, ...chosen }: { traces: FoundTrace[]; vie
             const [cx, cy] = [x(at), y(nanos)];
             return (
               <a href={traceLink(trace, view)} tabindex={-1} key={trace.traceID} onPointerDown={(event) => event.stopPropagation()}>
-                <title>{`${trace.rootServiceName ?? ''} ${trace.rootTraceName ?? ''} ${duration((trace.durationMs ?? 0) * 1e6)}`}</title>
+                <title>{`${trace.rootServiceName ?? ''} ${trace.rootTraceName ?? ''} ${duration(nanosOf(trace))}`}</title>
                 {failed ? <path class="bad" d={`M${cx} ${cy - 6.5}l6.5 6.5l-6.5 6.5l-6.5 -6.5z`} /> : <circle cx={cx} cy={cy} r={5} style={hue(trace.rootServiceName ?? '')} />}
               </a>
             );

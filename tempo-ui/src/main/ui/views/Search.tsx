@@ -1,15 +1,18 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 
+import { limitOfWords } from '../api/words';
 import { Copy } from '../parts/Parts';
-import { calculates, measures, stagesOf } from '../query/stages';
+import { calculates, measures } from '../query/stages';
+import { useAnswer } from '../state/answer';
 import type { Range } from '../state/range';
 import { change, linkTo, useView, type View } from '../state/url';
-import { AddColumn, ColumnNames } from './Columns';
+import { AddColumn } from './Columns';
 import { Found, newestFirst } from './Found';
 import { Nothing } from './Nothing';
-import { Overview, useCounts } from './Overview';
+import { Overview } from './Overview';
 import { QueryBar } from './QueryBar';
 import { QueryChart } from './QueryChart';
+import { leaveResults, takeResults } from './returning';
 import { useSearch } from './searching';
 import { Summary } from './Summary';
 
@@ -21,15 +24,24 @@ export function Search() {
   const limit = Number(view.limit) || LIMIT;
   const [runs, setRuns] = useState(0);
   const [chosen, setChosen] = useState<string[]>([]);
-  const [{ answer, range, running, failure }, cancel] = useSearch(view, limit, runs);
+  const [restored] = useState(takeResults);
+  const [state, cancel] = useSearch(view, limit, runs, restored?.state);
+  const { answer, range, running, failure } = state;
+  const answered = { ...view, q: state.query };
+  const { value: warning } = useAnswer(() => limitOfWords(state.query ?? '', range), [range]);
+  useLayoutEffect(() => {
+    if (restored) {
+      document.querySelector('main')!.scrollTop = restored.scrollTop;
+      [...document.querySelectorAll<HTMLElement>('.found a')].find((link) => link.getAttribute('href') === restored.link)?.focus({ preventScroll: true });
+    }
+  }, []);
+  const leave = (link: string) => leaveResults({ address: location.search, state: { ...state, running: false }, scrollTop: document.querySelector('main')!.scrollTop, link });
   useEffect(() => {
     document.title = query ? `${query} – tempo` : 'tempo';
   }, [query]);
 
   const traces = view.order === 'longest' ? (answer.traces ?? []) : newestFirst(answer.traces ?? []);
-  const { columns } = stagesOf(query);
   const more = traces.length >= limit;
-  const counts = useCounts(view, range, more);
   const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
   const nothing = traces.length === 0 && !running && failure === undefined && !calculates(query);
   return (
@@ -38,12 +50,13 @@ export function Search() {
       <div class={running ? 'progress running' : 'progress'} aria-hidden="true">
         <i style={{ width: `${totalJobs > 0 ? Math.max(4, (100 * completedJobs) / totalJobs) : 30}%` }} />
       </div>
+      {warning && <p class="note">{warning}</p>}
       {measures(query) && <QueryChart query={query} range={range} />}
       {traces.length > 0 && (
         <>
-          <Overview traces={traces} counts={counts} view={view} />
+          <Overview traces={traces} more={more} range={range} view={answered} />
           <div class="summary">
-            <Summary traces={traces} more={more} counts={counts} view={view} />
+            <Summary traces={traces} more={more} range={range} view={answered} />
             {running && (
               <>
                 <span>{`searching, ${completedJobs} of ${totalJobs} parts done`}</span>
@@ -69,8 +82,7 @@ export function Search() {
               </select>
             </label>
           </div>
-          {columns.length > 0 && <ColumnNames columns={columns} />}
-          <Found traces={traces} view={view} chosen={chosen} onChoose={setChosen} />
+          <Found traces={traces} view={answered} chosen={chosen} onChoose={setChosen} onOpen={leave} />
           {more && !running && (
             <p class="more">
               <a class="button" href={linkTo({ ...view, limit: String(limit * 4) })}>

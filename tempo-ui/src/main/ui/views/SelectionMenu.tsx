@@ -6,8 +6,6 @@ import { linkTo, type View } from '../state/url';
 /** Where a selection was made. */
 export interface Chosen {
   view: View;
-  /** All spans that are shown, as a query. */
-  all: string;
   /** The field whose values stand one above the other. */
   field: string;
 }
@@ -20,7 +18,7 @@ interface Props extends Chosen {
 }
 
 /** What a selected part of a chart has, and ways on. */
-export function SelectionMenu({ view, all, field, selection, spans, failed, noun }: Props) {
+export function SelectionMenu({ view, field, selection, spans, failed, noun }: Props) {
   const times = { since: undefined, start: String(Math.floor(selection.from / 1000)), end: String(Math.ceil(selection.to / 1000)) };
   const filter = queryOf(durationConditions(field, selection)) || '{ }';
   const { tenant, since, start, end } = view;
@@ -35,7 +33,7 @@ export function SelectionMenu({ view, all, field, selection, spans, failed, noun
           <a href={linkTo({ ...view, ...times, q: zoomed(view.q ?? '', field, selection), limit: undefined })} title="Search only these">
             Zoom
           </a>
-          <a href={linkTo({ tenant, since, start, end, p: 'explore', tab: 'explain', q: all, sel: filter, selstart: times.start, selend: times.end })} title="How do they differ from the others?">
+          <a href={linkTo({ tenant, since, start, end, p: 'explore', tab: 'explain', q: view.q, sel: filter, selstart: times.start, selend: times.end })} title="How do they differ from the others?">
             Explain
           </a>
         </>

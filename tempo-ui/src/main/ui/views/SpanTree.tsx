@@ -1,4 +1,4 @@
-import type { ComponentChildren, VNode } from 'preact';
+import type { ComponentChildren, RefObject, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 
 import { visible } from '../api/values';
@@ -42,11 +42,14 @@ interface Props {
   marksOf(row: SpanRow): ComponentChildren;
   /** Draws a row's times; `label` is how much of the width a text takes, in percent. */
   timesOf(row: SpanRow, label: number): ComponentChildren;
+  /** An element whose `--from` and `--to` are set to the part of the spans that is in view, from 0 to 1. */
+  inView?: RefObject<HTMLElement>;
   /** What the three functions depend on besides the trace and the window. */
   causes: unknown[];
 }
 
 const ROW = 28; // pixels, as in the style sheet
+const MOST_ANCESTORS = 6;
 const BEYOND = 8; // rows
 const LABEL = 62; // pixels
 const DEEPEST = 24; // levels that are told apart
@@ -63,6 +66,10 @@ export function SpanTree(props: Props) {
   useEffect(() => {
     const observer = new ResizeObserver(([entry]) => entry && setSize(entry.contentRect));
     observer.observe(scroller.current!);
+    // The link that led here is gone; the keys should work at once.
+    if (document.activeElement === document.body || document.activeElement?.tagName === 'MAIN') {
+      scroller.current!.focus({ preventScroll: true });
+    }
     return () => observer.disconnect();
   }, []);
 
@@ -73,7 +80,7 @@ export function SpanTree(props: Props) {
   const current = useMemo(() => {
     // A number below zero is a run, and not "none".
     const row = cursor ?? (selected < 0 ? undefined : selected);
-    return row !== undefined ? rows.place.indexOf(row) : first !== undefined ? rowWith(trace, rows, first) : -1;
+    return row !== undefined ? rows.place.indexOf(row) : rowWith(trace, rows, first ?? 0);
   }, [rows, cursor, selected, first]);
   // The cursor stays where the details were closed.
   useEffect(() => {
@@ -82,7 +89,7 @@ export function SpanTree(props: Props) {
     }
   }, [selected]);
   useLayoutEffect(() => {
-    if (current < 0) {
+    if (current < 0 || (current === 0 && top === 0)) {
       return; // to ask how far it is scrolled would lay out the page once more
     }
     const from = scroller.current!.scrollTop * scale;
@@ -134,6 +141,16 @@ export function SpanTree(props: Props) {
     }
   }
   drawn.forEach((_, at) => (at < begin || at >= end) && drawn.delete(at));
+  const placeAt = (pixels: number) => {
+    const row = rows.place[Math.floor(pixels / ROW)];
+    return row === undefined ? trace.count : row < 0 ? trace.runs.first[~row]! : row;
+  };
+  const [firstShown, lastShown] = [placeAt(top * scale + ROW / 2), placeAt(top * scale + room)];
+  useEffect(() => {
+    const { style } = props.inView?.current ?? {};
+    style?.setProperty('--from', String(firstShown / trace.count));
+    style?.setProperty('--to', String(firstShown === 0 && lastShown === trace.count ? 0 : lastShown / trace.count));
+  }, [firstShown, lastShown, trace]);
   const shown = [...drawn].sort(([a], [b]) => a - b).map(([, row]) => row);
   return (
     <div
@@ -148,7 +165,9 @@ export function SpanTree(props: Props) {
       onScroll={(event) => setTop(event.currentTarget.scrollTop)}
     >
       <div class="times" role="row" aria-rowindex={1}>
-        <span role="columnheader">Service and operation</span>
+        <span role="columnheader" class="ancestors" aria-label="Service and operation">
+          <bdi>{ancestorsOf(trace, firstShown) || 'Service and operation'}</bdi>
+        </span>
         <span role="columnheader" class="track" aria-label={props.title}>
           {marks.map((at) => (
             <i style={{ left: percent(at) }}>{duration(at)}</i>
@@ -167,6 +186,15 @@ export function SpanTree(props: Props) {
       </div>
     </div>
   );
+}
+
+/** The names of the nearest spans above one, which have been scrolled out of view. */
+function ancestorsOf(trace: Trace, place: number): string {
+  const names: string[] = [];
+  for (let up = trace.parent[place] ?? -1; up >= 0 && names.length < MOST_ANCESTORS; up = trace.parent[up]!) {
+    names.unshift(trace.status[up] === ABSENT ? 'not received' : visible(`${serviceOf(trace, up)} ${nameOf(trace, up)}`));
+  }
+  return names.join(' › ');
 }
 
 function rowAbove({ level }: Rows, at: number): number {
@@ -215,7 +243,7 @@ function Row({ trace, rows, folding, selected, at, current, label, onSelect, onT
       aria-level={rows.level[at]! + 1}
       aria-expanded={hasMore ? !folded : undefined}
       aria-selected={isSelected}
-      style={hue(serviceOf(trace, place))}
+      style={absent ? undefined : hue(serviceOf(trace, place))}
       onClick={() => (run >= 0 ? onTurn(row) : onSelect(isSelected ? -1 : place))}
     >
       <span role="gridcell" class="name" style={{ '--depth': String(Math.min(DEEPEST, rows.level[at]!)) }}>
@@ -230,12 +258,12 @@ function Row({ trace, rows, folding, selected, at, current, label, onSelect, onT
         {absent ? (
           <em title={`The span ${idOf(trace, place)} has not been received`}>not received</em>
         ) : (
-          <>
+          <span class="label">
             <span class="of">{visible(serviceOf(trace, place))}</span>
             <span class="operation" title={visible(nameOf(trace, place))}>
               {visible(nameOf(trace, place))}
             </span>
-          </>
+          </span>
         )}
         {folded && run < 0 && <span class="hidden-spans">+{trace.below[place]!.toLocaleString('en')}</span>}
         {marksOf(all)}

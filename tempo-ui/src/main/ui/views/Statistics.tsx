@@ -1,5 +1,5 @@
 import { visible } from '../api/values';
-import { hue } from '../parts/colour';
+import { hue, hueAt } from '../parts/colour';
 import { count, duration } from '../parts/format';
 import { Problem } from '../parts/Parts';
 import { useAnswer } from '../state/answer';
@@ -23,6 +23,8 @@ export function Statistics({ open }: { open: OpenTrace }) {
   }
   const shareOf = ({ self, total }: Group) => self ?? total;
   const most = found.reduce((largest, group) => Math.max(largest, shareOf(group)), 1);
+  // Spans can outlast the root, so the path may be shorter than the trace.
+  const path = found.reduce((sum, group) => sum + (group.path ?? 0), 0);
   return (
     <div class="statistics">
       <label>
@@ -50,7 +52,9 @@ export function Statistics({ open }: { open: OpenTrace }) {
             <th scope="col" title="What the trace waited for">
               Critical path
             </th>
-            <th scope="col" class="share" aria-hidden="true" />
+            <th scope="col" class="share" aria-hidden="true">
+              {found[0]?.self === undefined ? 'Total' : 'Self time'}
+            </th>
           </tr>
         </thead>
         <tbody>
@@ -61,9 +65,9 @@ export function Statistics({ open }: { open: OpenTrace }) {
               <td class={group.errors > 0 ? 'wrong' : ''}>{group.errors}</td>
               <td>{duration(group.total)}</td>
               <td>{group.self === undefined ? '–' : duration(group.self)}</td>
-              <td>{group.path === undefined ? '–' : `${Math.round((100 * group.path) / Math.max(1, open.trace.duration))}%`}</td>
+              <td>{group.path === undefined ? '–' : `${Math.round((100 * group.path) / Math.max(1, path))}%`}</td>
               <td class="share" aria-hidden="true">
-                <i style={{ width: `${(100 * shareOf(group)) / most}%`, ...hue(by === 'service' ? group.name : '') }} />
+                <i style={{ width: `${(100 * shareOf(group)) / most}%`, ...(by === 'service' ? hue(group.name) : hueAt(0)) }} />
               </td>
             </tr>
           ))}

@@ -1,8 +1,11 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import { ApiError, ask, askJson, rootAddress } from '../api/client';
+import type { ServerSettings } from '../api/server';
+import { count } from '../parts/format';
 import { Problem } from '../parts/Parts';
 import { change, useView } from '../state/url';
+import { Arrivals, Disks, type Ingest } from './Arrivals';
 
 interface Report {
   version: string;
@@ -11,6 +14,9 @@ interface Report {
   parts: [name: string, state: string, reason: string][];
   /** Absent without `peers.enabled`. */
   peers?: Peers;
+  /** Absent in a process without a distributor; an error if it cannot be read. */
+  ingest?: Ingest | Error;
+  disks: ServerSettings['disks'];
 }
 
 /** As `/status/peers` gives them. */
@@ -27,23 +33,25 @@ async function text(path: string): Promise<string> {
 }
 
 async function report(): Promise<Report> {
-  const [build, unready, services] = await Promise.all([
+  const [build, unready, services, settings] = await Promise.all([
     askJson<{ buildVersion?: string }>('api/status/buildinfo'),
     text('ready').then(
       () => '',
       (failure: ApiError) => failure.message,
     ),
     text('status/services'),
+    ask('settings').then((response) => response.json() as Promise<ServerSettings>),
   ]);
   // A heading, the names of the columns, then a row for each part; columns are apart by two blanks or more.
   const rows = services.trim().split('\n').slice(2);
   const parts = rows.map((row) => row.trim().split(/\s{2,}/)).map(([name = '', state = '', reason = '']): Report['parts'][0] => [name, state, reason]);
-  const peers = parts.some(([name]) => name === 'peers') ? await askPeers() : undefined;
-  return { version: build.buildVersion ?? '', unready, parts, peers };
+  const peers = parts.some(([name]) => name === 'peers') ? await askStatus<Peers>('peers') : undefined;
+  const ingest = await askStatus<Ingest>('ingest').catch((failure: ApiError) => (failure.status === 404 ? undefined : failure));
+  return { version: build.buildVersion ?? '', unready, parts, peers, ingest, disks: settings.disks };
 }
 
-async function askPeers(): Promise<Peers> {
-  return (await ask(rootAddress('status/peers'), { headers: { Accept: 'application/json' } })).json();
+async function askStatus<T>(page: string): Promise<T> {
+  return (await ask(rootAddress(`status/${page}`), { headers: { Accept: 'application/json' } })).json();
 }
 
 function Instances({ peers }: { peers: Peers }) {
@@ -108,20 +116,24 @@ export function Status() {
           {state.unready && <pre>{state.unready}</pre>}
           <p>{`Version ${state.version}`}</p>
           {state.peers && <Instances peers={state.peers} />}
-          <h2>Parts of this process</h2>
-          <table>
-            <tbody>
-              {state.parts.map(([name, status, reason]) => (
-                <tr>
-                  <th scope="row">{name}</th>
-                  <td class={status === 'Running' ? 'fine' : 'wrong'}>{status}</td>
-                  <td>{reason}</td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
+          {state.disks && <Disks disks={state.disks} />}
+          <details open={state.parts.some(([, status]) => status !== 'Running')}>
+            <summary>{`${state.parts.filter(([, status]) => status === 'Running').length} of ${count(state.parts.length, 'component')} running`}</summary>
+            <table>
+              <tbody>
+                {state.parts.map(([name, status, reason]) => (
+                  <tr>
+                    <th scope="row">{name}</th>
+                    <td class={status === 'Running' ? 'fine' : 'wrong'}>{status}</td>
+                    <td>{reason}</td>
+                  </tr>
+                ))}
+              </tbody>
+            </table>
+          </details>
         </section>
       )}
+      {state?.ingest instanceof Error ? <Problem failure={state.ingest} /> : state?.ingest?.since && <Arrivals ingest={state.ingest} />}
       <section class="config">
         <h2>Configuration</h2>
         <select aria-label="Which configuration" value={mode} onChange={(event) => change({ config: event.currentTarget.value })}>
@@ -129,7 +141,7 @@ export function Status() {
             <option value={value || 'all'}>{label}</option>
           ))}
         </select>
-        <pre>{config.trim() || 'Nothing: all keys have their defaults.'}</pre>
+        <pre>{config.trim().replace(/^\{\}$/, '') || 'Nothing: all keys have their defaults.'}</pre>
       </section>
     </>
   );

@@ -1,32 +1,58 @@
+import { countOf } from '../api/metrics';
 import type { FoundTrace } from '../api/search';
+import { measurable } from '../api/server';
 import { amount, count } from '../parts/format';
-import { filterOf, narrowed } from '../query/conditions';
+import { FAILED, narrowed } from '../query/conditions';
+import { measures } from '../query/stages';
+import { useAnswer } from '../state/answer';
+import type { Range } from '../state/range';
 import { linkTo, type View } from '../state/url';
 import { hasErrors } from './Found';
-import type { Counts } from './Overview';
+import { hasPipe, inTracesOf, ONE_PER_TRACE } from './measured';
+import { countedBy } from './Overview';
 
-/** How many traces are listed and how many there are, with the way to those that failed. */
-export function Summary({ traces, more, counts, view }: { traces: FoundTrace[]; more: boolean; counts: Counts | undefined; view: View }) {
+/** From this number of matches on, the server may count a sample. */
+const SAMPLED = 200_000;
+
+function figure(number: number): string {
+  return number < SAMPLED ? number.toLocaleString('en') : `about ${amount(number, 'count')}`;
+}
+
+/** How many traces are listed and how many there are, with a link to those that failed. The link finds as many as it says. */
+export function Summary({ traces, more, range, view }: { traces: FoundTrace[]; more: boolean; range: Range; view: View }) {
   const query = view.q ?? '';
-  const cells = counts?.density?.cells ?? [];
-  const all = cells.reduce((sum, cell) => sum + cell.spans, 0);
-  const failed = counts ? cells.reduce((sum, cell) => sum + cell.failed, 0) : traces.filter(hasErrors).length;
-  const onlyErrors = filterOf(query)?.some(({ field, value }) => field === 'status' && value === 'error');
-  const order = view.order === 'longest' ? 'longest' : 'newest';
+  const { noun, all, failed: failing } = countedBy(query);
+  const ofSpans = noun === 'span';
+  const { value, running } = useAnswer(
+    async (signal) => {
+      const covered = await measurable(range);
+      const ask = (spans: string, wanted: boolean) => (wanted && !measures(query) ? countOf(spans, covered.range, signal, 'with (sample=true)') : 0);
+      const [traces, spans, failed] = await Promise.all([
+        ask(ofSpans ? inTracesOf(all, ONE_PER_TRACE) : all, more && !hasPipe(all)),
+        ask(all, more && ofSpans),
+        ask(failing, (more || ofSpans) && failing !== all),
+      ]);
+      return { traces, spans, failed, only: covered.only };
+    },
+    [all, more, range, view.tenant],
+  );
+  const counted = running ? undefined : value;
+  const spans = more ? (counted?.spans ?? 0) : traces.flatMap(({ spanSets }) => spanSets ?? []).reduce((sum, { matched = 0 }) => sum + matched, 0);
+  const failed = more || ofSpans ? (counted?.failed ?? 0) : traces.filter(hasErrors).length;
   return (
     <p role="status">
       <b>{count(traces.length, 'trace')}</b>
-      {more && `, the ${order}${all > traces.length && counts?.noun === 'trace' ? ` of ${amount(all, 'count')}` : ''}`}
-      {all > 0 && counts?.noun === 'span' && ` · ${amount(all, 'count')} ${all === 1 ? 'span matches' : 'spans match'}`}
-      {all > 0 && counts?.only && ` in the last ${counts.only}`}
-      {failed > 0 && !onlyErrors && (
+      {more && `, the ${view.order === 'longest' ? 'longest' : 'newest'}${counted && counted.traces >= traces.length ? ` of ${figure(counted.traces)}` : ''}`}
+      {ofSpans && spans > 0 && ` · ${figure(spans)} ${spans === 1 ? 'span matches' : 'spans match'}`}
+      {failed > 0 && (
         <>
           {' · '}
-          <a class="wrongs" href={linkTo({ ...view, q: narrowed(query, { field: 'status', operator: '=', value: 'error' }) })}>
-            {`${amount(failed, 'count')} ${failed === 1 ? 'has' : 'have'} errors`}
+          <a class="wrongs" href={linkTo({ ...view, q: narrowed(query, FAILED) })}>
+            {`${figure(failed)} ${ofSpans ? 'failed' : failed === 1 ? 'has errors' : 'have errors'}`}
           </a>
         </>
       )}
+      {counted?.only && (more || (ofSpans && failed > 0)) && ` (counted in the last ${counted.only})`}
     </p>
   );
 }

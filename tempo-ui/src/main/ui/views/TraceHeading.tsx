@@ -1,15 +1,26 @@
 import { useMemo, useState } from 'preact/hooks';
 
 import { visible } from '../api/values';
-import { count, duration, time } from '../parts/format';
+import { count, spanDuration, spanTime } from '../parts/format';
 import { Copy, Problem, Service } from '../parts/Parts';
 import { linkTo, show, useView } from '../state/url';
+import type { ModelCalls } from '../trace/annotations';
 import { downloadTrace } from '../trace/download';
 import { ABSENT, nameOf, serviceOf, type Trace } from '../trace/model';
 import type { OpenTrace } from '../trace/openTrace';
+import { returnToResults } from './returning';
+
+interface Props {
+  open: OpenTrace;
+  errors: number;
+  /** How many spans have arrived since the trace was opened. */
+  added: number;
+  genAi: ModelCalls | undefined;
+  onError(): void;
+}
 
 /** What a trace is, and what can be done with the whole of it. */
-export function TraceHeading({ open, errors, onError }: { open: OpenTrace; errors: number; onError(): void }) {
+export function TraceHeading({ open, errors, added, genAi, onError }: Props) {
   const view = useView();
   const { trace } = open;
   const first = firstReceived(trace);
@@ -17,22 +28,30 @@ export function TraceHeading({ open, errors, onError }: { open: OpenTrace; error
   const services = useMemo(() => servicesIn(trace), [trace]);
   return (
     <section class="heading">
-      <a class="back" href={linkTo(results)}>
+      <a class="back" href={linkTo(results)} onClick={returnToResults}>
         ← Results
       </a>
       <h1>
         <Service name={serviceOf(trace, first)} /> {visible(nameOf(trace, first))}
       </h1>
       <p class="facts">
-        <b>{duration(trace.duration)}</b>
-        <span>{time(Number(trace.start / 1_000_000n), true)}</span>
+        <b>{spanDuration(trace.duration)}</b>
+        <span>{spanTime(trace.start)}</span>
         <span>{count(trace.count - trace.absent, 'span')}</span>
         <span>{count(services, 'service')}</span>
         {errors > 0 && (
-          <button type="button" class="badge" title="Go to the next error (e)" onClick={onError}>
+          <button type="button" class="badge" title="Go to the cause, then to the next error (e)" onClick={onError}>
             {count(errors, 'error')}
           </button>
         )}
+        {genAi && genAi.calls + genAi.tools > 0 && (
+          <span title={visible(genAi.models.join(', '))}>
+            {`${count(genAi.calls, 'model call')}${genAi.tools > 0 ? `, ${count(genAi.tools, 'tool call')}` : ''}: ${genAi.input.toLocaleString('en')} tokens in, ${genAi.output.toLocaleString('en')} out`}
+          </span>
+        )}
+        <span class="added" role="status">
+          {added > 0 && count(added, 'new span')}
+        </span>
       </p>
       <div class="actions">
         {open.inFile.length > 1 && (
@@ -42,9 +61,16 @@ export function TraceHeading({ open, errors, onError }: { open: OpenTrace; error
             ))}
           </select>
         )}
-        <Copy text={open.id} label="Copy the trace id">
-          Copy id
-        </Copy>
+        <span class="id">
+          <Copy text={open.id} label="Copy the trace id">
+            {visible(open.id)}
+          </Copy>
+        </span>
+        {!open.isFile && (
+          <Copy text={() => location.href} label="Copy a link to this view of the trace">
+            Copy link
+          </Copy>
+        )}
         {!open.isFile && (
           <a class="quiet" href={linkTo({ p: 'compare', b: open.id })} title="Compare with a typical trace that begins with the same operation">
             Compare
@@ -58,10 +84,8 @@ export function TraceHeading({ open, errors, onError }: { open: OpenTrace; error
 
 /** The place of the first span that has been received: the root if it has. */
 export function firstReceived(trace: Trace): number {
-  return Math.max(
-    0,
-    trace.status.findIndex((status) => status !== ABSENT),
-  );
+  const root = trace.status.findIndex((status, place) => status !== ABSENT && trace.parent[place]! < 0);
+  return root >= 0 ? root : Math.min(1, trace.count - 1);
 }
 
 /** How many services have spans in a trace. */

@@ -1,19 +1,23 @@
-import { useEffect, useMemo } from 'preact/hooks';
+import { useEffect, useMemo, useRef } from 'preact/hooks';
 
 import { ApiError } from '../api/client';
 import { visible } from '../api/values';
+import { Failure } from '../parts/Failure';
 import { count, signed } from '../parts/format';
 import { Problem } from '../parts/Parts';
 import { useAnswer } from '../state/answer';
 import { currentSettings } from '../state/settings';
 import { change, currentView, linkTo, useView } from '../state/url';
+import { causeIn, failureIn } from '../trace/cause';
+import { receivedIn, useCompleted } from '../trace/completing';
 import { openedFile } from '../trace/file';
-import { ABSENT, ERROR, idOf, nameOf, placeOf, serviceOf, type Trace } from '../trace/model';
+import { ABSENT, errorsIn, idOf, nameOf, placeOf, serviceOf } from '../trace/model';
 import { OpenTrace } from '../trace/openTrace';
 import { foldingOf, foldingText, revealing, rowsOf, turned, type Folding } from '../trace/rows';
 import { DetailsOfSpan } from './Details';
 import { Events } from './Events';
 import { FindInTrace, useFound } from './FindInTrace';
+import { FlameGraph } from './FlameGraph';
 import { Minimap } from './Minimap';
 import { Statistics } from './Statistics';
 import { firstReceived, TraceHeading } from './TraceHeading';
@@ -23,7 +27,7 @@ import { Waterfall } from './Waterfall';
 export function TraceView() {
   const { id, tenant, file, clocks } = useView();
   const opened = file === undefined ? undefined : openedFile();
-  const { value: read, failure } = useAnswer(
+  const { value: first, failure } = useAnswer(
     async (signal) => {
       if (file === undefined) {
         return OpenTrace.read(id ?? '', signal);
@@ -35,6 +39,7 @@ export function TraceView() {
     },
     [id, tenant, opened],
   );
+  const read = useCompleted(first);
   const { value: open = read } = useAnswer(async () => (clocks === 'aligned' ? read?.aligned() : read), [read, clocks]);
   if (failure !== undefined) {
     return <Problem failure={failure} />;
@@ -50,21 +55,21 @@ export function TraceView() {
     <div class="nothing">
       <h1>There is no such trace</h1>
       <p>
-        No span with the trace id <code>{visible(id ?? '')}</code> has arrived, or its data is no longer kept.
+        No span with the trace id <code>{visible(id ?? '')}</code> has arrived, or its data is no longer kept. If it arrives in the next two minutes, it appears here.
       </p>
       <a class="button" href={linkTo({})}>
         Show the newest traces
       </a>
     </div>
   ) : (
-    <Loaded open={open} />
+    <Loaded open={open} added={first ? receivedIn(open.trace) - receivedIn(first.trace) : 0} />
   );
 }
 
 const NONE = new Int32Array();
-const TABS = { waterfall: 'Waterfall', statistics: 'Statistics', events: 'Events' };
+const TABS = { waterfall: 'Waterfall', flame: 'Flame graph', statistics: 'Statistics', events: 'Events' };
 
-function Loaded({ open }: { open: OpenTrace }) {
+function Loaded({ open, added }: { open: OpenTrace; added: number }) {
   const view = useView();
   const { trace } = open;
   const { places, failure } = useFound(open, view.find ?? '');
@@ -75,8 +80,13 @@ function Loaded({ open }: { open: OpenTrace }) {
   const rows = useMemo(() => rowsOf(trace, folding, only ? matches : undefined, selected), [trace, folding, only, matches]);
   const window = useMemo(() => windowOf(view.zoom, trace.duration), [trace, view.zoom]);
   const errors = useMemo(() => errorsIn(trace), [trace]);
+  const cause = useMemo(() => causeIn(trace, errors), [trace]);
+  // The rows do not wait for these, and do without them if they cannot be read.
+  const { value: annotated } = useAnswer(async () => ({ trace, annotations: await open.annotations() }), [open]);
+  const annotations = annotated?.trace === trace ? annotated.annotations : undefined;
+  const inView = useRef<HTMLElement>(null);
 
-  const select = (place: number) => change({ span: place < 0 ? undefined : idOf(trace, place) }, true);
+  const select = (place: number) => change(place < 0 ? { span: undefined } : { span: idOf(trace, place), tab: undefined }, true);
   const step = (among: Int32Array, forward: boolean) => {
     // Not what was drawn last: keys can come faster than the page is drawn.
     const now = placeOf(trace, currentView().span);
@@ -85,6 +95,7 @@ function Loaded({ open }: { open: OpenTrace }) {
       select(next);
     }
   };
+  const toError = () => (errors.includes(placeOf(trace, currentView().span)) ? step(errors, true) : cause >= 0 && select(cause));
   const turn = (row: number) => {
     const hides = row >= 0 && selected > row && selected <= row + trace.below[row]!;
     change({ fold: foldingText(trace, turned(folding, row)), ...(hides && { span: undefined }) }, true);
@@ -97,7 +108,7 @@ function Loaded({ open }: { open: OpenTrace }) {
     const actions: Record<string, () => void> = {
       n: () => step(matches, true),
       p: () => step(matches, false),
-      e: () => step(errors, true),
+      e: toError,
       Escape: () => select(-1),
     };
     const pressed = (event: KeyboardEvent) => {
@@ -115,7 +126,8 @@ function Loaded({ open }: { open: OpenTrace }) {
   const path = view.path !== 'no';
   return (
     <>
-      <TraceHeading open={open} errors={errors.length} onError={() => step(errors, true)} />
+      <TraceHeading open={open} errors={errors.length} added={added} genAi={annotations?.genAi} onError={toError} />
+      {cause >= 0 && <CauseOfTrace key={idOf(trace, cause)} open={open} place={cause} onClick={() => select(cause)} />}
       {notesOn(open).map((text) => (
         <p class="note">{text}</p>
       ))}
@@ -132,12 +144,14 @@ function Loaded({ open }: { open: OpenTrace }) {
       {failure !== undefined && <Problem failure={failure} />}
       {tab === 'statistics' ? (
         <Statistics open={open} />
+      ) : tab === 'flame' ? (
+        <FlameGraph open={open} />
       ) : tab === 'events' ? (
         <Events open={open} />
       ) : (
         <div class={selected >= 0 ? 'trace with-details' : 'trace'}>
           <div class="spans">
-            <Minimap trace={trace} errors={errors} window={window}>
+            <Minimap trace={trace} errors={errors} window={window} inView={inView}>
               <Choices folding={folding} path={path} clocks={trace.misfits || open.moves.length > 0} />
             </Minimap>
             <Waterfall
@@ -148,15 +162,29 @@ function Loaded({ open }: { open: OpenTrace }) {
               selected={selected}
               matches={matches}
               errors={errors}
+              annotations={annotations}
               path={path}
+              inView={inView}
               onSelect={select}
               onTurn={turn}
             />
           </div>
-          {selected >= 0 && <DetailsOfSpan key={selected} open={open} place={selected} onClose={() => select(-1)} />}
+          {selected >= 0 && <DetailsOfSpan key={view.span} open={open} place={selected} onClose={() => select(-1)} />}
         </div>
       )}
     </>
+  );
+}
+
+/** The deepest failed span with its message. */
+function CauseOfTrace({ open, place, onClick }: { open: OpenTrace; place: number; onClick(): void }) {
+  const { trace } = open;
+  const { value: details } = useAnswer((signal) => open.details(place, signal), [open, place]);
+  return (
+    <button type="button" class="cause" onClick={onClick}>
+      <Failure cause={{ spanID: idOf(trace, place), serviceName: serviceOf(trace, place), name: nameOf(trace, place), ...(details ? failureIn(details) : { message: '' }) }} />
+      <kbd title="The key that goes there">e</kbd>
+    </button>
   );
 }
 
@@ -204,12 +232,6 @@ function notesOn({ trace, moves }: OpenTrace): string[] {
     notes.push(`Clocks are aligned: moved ${all.slice(0, MOST_MOVES).join(', ')}${more}.`);
   }
   return notes;
-}
-
-function errorsIn({ status }: Trace): Int32Array {
-  const errors: number[] = [];
-  status.forEach((one, place) => one === ERROR && errors.push(place));
-  return Int32Array.from(errors);
 }
 
 /** The part of the time that is shown, written as `FROM-TO` in nanoseconds. */

@@ -1,4 +1,9 @@
+import type { RefObject } from 'preact';
+
+import { visible } from '../api/values';
 import { count, duration } from '../parts/format';
+import { currentSettings } from '../state/settings';
+import type { Annotation, Annotations } from '../trace/annotations';
 import { after, endOf, ERROR, positionIn, type Trace } from '../trace/model';
 import type { Folding, Rows } from '../trace/rows';
 import { Bar, Beside, JoinedParts, Took } from './Bars';
@@ -14,6 +19,8 @@ interface Props {
   /** Places, ascending. */
   matches: ArrayLike<number>;
   errors: ArrayLike<number>;
+  annotations: Annotations | undefined;
+  inView: RefObject<HTMLElement>;
   /** Whether to mark what the trace waited for. */
   path: boolean;
   onSelect(place: number): void;
@@ -23,7 +30,7 @@ interface Props {
 
 /** The spans of a trace with a bar for the time that each took. */
 export function Waterfall(props: Props) {
-  const { trace, window, matches, errors, path } = props;
+  const { trace, window, matches, errors, annotations, path } = props;
   // What is folded away still counts.
   const countOf = (places: ArrayLike<number>, { place, end }: SpanRow) => positionIn(places, end) - positionIn(places, place);
   return (
@@ -32,14 +39,20 @@ export function Waterfall(props: Props) {
       title="Time"
       first={matches[0]}
       stateOf={(row) => `${countOf(matches, row) > 0 ? 'match' : ''} ${row.run < 0 && trace.status[row.place] === ERROR ? 'failed' : ''}`}
-      marksOf={(row) => <Errors errors={countOf(errors, row)} />}
+      marksOf={(row) => (
+        <>
+          <Errors errors={countOf(errors, row)} />
+          {row.run < 0 && <About annotation={annotations?.spans[row.place]} events={trace.events[row.place]!} />}
+        </>
+      )}
       timesOf={(row, label) => (
         <>
           {row.run < 0 ? <SpanBar trace={trace} window={window} place={row.place} label={label} /> : <RunBars trace={trace} window={window} run={row.run} label={label} />}
+          {row.run < 0 && annotations?.spans[row.place]?.events.map(({ name, after }) => <EventMark window={window} name={name} at={trace.from[row.place]! + after} />)}
           {path && <Waits trace={trace} window={window} row={row} />}
         </>
       )}
-      causes={[matches, errors, path]}
+      causes={[matches, errors, annotations, path, currentSettings().nanos]}
     />
   );
 }
@@ -50,6 +63,21 @@ function Errors({ errors }: { errors: number }) {
       {errors === 1 ? '✕' : `✕ ${errors.toLocaleString('en')}`}
     </span>
   );
+}
+
+/** What a span did or why it failed. In a large trace, only the number of its events is known. */
+function About({ annotation, events }: { annotation: Annotation | undefined; events: number }) {
+  const text = visible(annotation ? annotation.failure || annotation.about : events > 0 ? `◆ ${count(events, 'event')}` : '');
+  return text === '' ? null : (
+    <span class={annotation?.failure ? 'about wrong' : 'about'} title={text}>
+      {text}
+    </span>
+  );
+}
+
+function EventMark({ window, name, at }: { window: Window; name: string; at: number }) {
+  const left = (100 * (at - window.from)) / (window.to - window.from);
+  return left < 0 || left > 100 ? null : <i class="mark" role="img" aria-label={`Event ${visible(name)}`} title={visible(name)} style={{ left: `${left}%` }} />;
 }
 
 /** What is outside of the span above is hatched. */

@@ -15,7 +15,11 @@ export interface Difference {
   field: string;
   /** How far the values' shares differ: from 0, as many of each, to 1, no value in common. */
   distance: number;
+  /** The same, but only the part that is unlikely to be chance. */
+  evidence: number;
   values: Share[];
+  /** Whether a side has more values than are listed. A share of 0 then only means that the value is rare. */
+  hasMore: { selected: boolean; others: boolean };
 }
 
 export interface Comparison {
@@ -25,6 +29,8 @@ export interface Comparison {
 }
 
 const NEGLIGIBLE = 0.02;
+/** For a confidence of 95%, one-sided. */
+const Z = 1.645;
 
 /** What `compare` answers, by field, those first that differ most. */
 export function comparisonOf(series: Series[]): Comparison {
@@ -53,15 +59,31 @@ export function comparisonOf(series: Series[]): Comparison {
   const [selected, others] = [most('selection_total'), most('baseline_total')];
   const differences = [...fields].map(([key, { totals, values }]): Difference => {
     const shares = [...values.values()].map((share) => ({ ...share, selected: share.selected / Math.max(1, selected), others: share.others / Math.max(1, others) }));
-    const absent = Math.abs((totals.selection_total ?? 0) / Math.max(1, selected) - (totals.baseline_total ?? 0) / Math.max(1, others));
+    const listed = (side: 'selected' | 'others') => [...values.values()].reduce((sum, share) => sum + share[side], 0);
+    const missing = { selected: 1 - (totals.selection_total ?? 0) / Math.max(1, selected), others: 1 - (totals.baseline_total ?? 0) / Math.max(1, others) };
+    const absent = Math.abs(missing.selected - missing.others);
     return {
       field: quoted(key),
       distance: (absent + shares.reduce((sum, share) => sum + Math.abs(share.selected - share.others), 0)) / 2,
+      evidence: [...shares, missing].reduce((sum, share) => sum + excess(share, selected, others), 0),
+      hasMore: { selected: listed('selected') < (totals.selection_total ?? 0), others: listed('others') < (totals.baseline_total ?? 0) },
       // What is typical of the selected ones comes first.
       values: shares.sort((a, b) => b.selected - b.others - (a.selected - a.others)),
     };
   });
-  return { selected, others, differences: differences.filter(({ distance }) => distance > NEGLIGIBLE).sort((a, b) => b.distance - a.distance) };
+  return { selected, others, differences: differences.filter(({ distance }) => distance > NEGLIGIBLE).sort((a, b) => b.evidence - a.evidence || b.distance - a.distance) };
+}
+
+/** By how much a value is at least more frequent among the selected spans. Without this, ids and ports would differ most. */
+function excess(share: { selected: number; others: number }, selected: number, others: number): number {
+  const least = wilsonBound(share.selected, selected, -Z) - wilsonBound(share.others, others, Z);
+  return least > NEGLIGIBLE ? least : 0;
+}
+
+/** An end of Wilson's score interval for a share that was seen in a sample. */
+function wilsonBound(share: number, size: number, z: number): number {
+  const n = Math.max(1, size);
+  return (share + (z * z) / (2 * n) + z * Math.sqrt((share * (1 - share)) / n + (z * z) / (4 * n * n))) / (1 + (z * z) / n);
 }
 
 function quoted(key: string): string {

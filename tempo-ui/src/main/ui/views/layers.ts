@@ -151,3 +151,32 @@ function place(columns: Point[][]): number {
 function middle(points: Point[]): number | undefined {
   return points.length === 0 ? undefined : points.reduce((sum, { row }) => sum + row, 0) / points.length;
 }
+
+/** Rows for each column, so that a packed layout has about the shape of a window. */
+const ROWS_PER_COLUMN = 2;
+
+/**
+ * A grid for graphs that are too large for layers. Nodes are ordered by their distance from those that nothing calls; each distance begins a new
+ * column unless that would make the grid too wide. Arrows have no bends.
+ */
+export function pack(names: string[], arrows: Arrow[]): Layout {
+  const keys = [...names].sort();
+  const callees = new Map(keys.map((key): [string, Arrow[]] => [key, []]));
+  arrows.forEach((arrow) => callees.get(arrow.from)?.push(arrow));
+  const called = new Set(arrows.map(({ to }) => to));
+  const levels: string[][] = [];
+  const seen = new Set<string>();
+  const unseen = (candidates: string[]) => candidates.filter((key) => !seen.has(key) && seen.add(key));
+  for (const starts of [keys.filter((key) => !called.has(key)), ...keys.map((key) => [key])]) {
+    for (let level = unseen(starts), depth = 0; level.length > 0; depth++) {
+      (levels[depth] ??= []).push(...level);
+      level = unseen(level.flatMap((key) => (callees.get(key) ?? []).map(({ to }) => to).sort()));
+    }
+  }
+  const rows = Math.ceil(Math.sqrt(keys.length * ROWS_PER_COLUMN));
+  const wrapped = (level: string[]) => Array.from({ length: Math.ceil(level.length / rows) }, (_, i) => level.slice(i * rows, (i + 1) * rows));
+  const byLevel = levels.flatMap(wrapped);
+  const columns = byLevel.length <= 2 + (1.2 * keys.length) / rows ? byLevel : wrapped(levels.flat());
+  const nodes = new Map(columns.flatMap((column, i) => column.map((key, row) => [key, { column: i, row: row + (rows - column.length) / 2 }] as const)));
+  return { nodes, bends: new Map(), columns: columns.length, rows };
+}

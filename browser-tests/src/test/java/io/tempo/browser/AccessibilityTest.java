@@ -14,8 +14,9 @@ class AccessibilityTest {
     @ParameterizedTest
     @CsvSource({
         "?" + ERRORS + ", .found",
+        "?p=errors, .examples a",
         "?p=explore, .groups tbody",
-        "?p=explore&tab=explain, .differences",
+        "?p=explore&tab=explain, .operations",
         "?p=map, .calls",
         "?p=live, .found",
         "?p=status, .config pre"
@@ -33,6 +34,7 @@ class AccessibilityTest {
         browser.click(".row .operation", "POST /v2/charges");
         browser.see(".details", "Resource");
         check(browser);
+        browser.checkAccessibility("label-content-name-mismatch");
     }
 
     @Test

@@ -227,6 +227,17 @@ final class Browser implements AutoCloseable {
                 .until(d -> file.toFile().length() > 0 ? file : null);
     }
 
+    /** The texts of the children of each element, such as the cells of a table's rows. */
+    @SuppressWarnings("unchecked")
+    List<List<String>> rows(String selector) {
+        see(selector, "");
+        return (List<List<String>>)
+                driver.executeScript(
+                        "return [...document.querySelectorAll(arguments[0])]"
+                                + ".map(row => [...row.children].map(cell => cell.textContent))",
+                        selector);
+    }
+
     int count(String selector) {
         return driver.findElements(By.cssSelector(selector)).size();
     }

@@ -27,13 +27,13 @@ class ExploreTest {
     }
 
     @Test
-    void whatFailedSpansHaveInCommonComesFirst(Browser browser, RunningTempo tempo) {
+    void aSelectionOfWholeOperationsIsComparedWithAllSpans(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/?p=explore"));
         browser.click(".views a", "Explain");
-        browser.see(".differences table:first-child", "Charge card");
+        browser.see(".operations", "Charge card");
         browser.see(".keys", "selected spans");
         browser.enter("[name=sel]", "resource.service.name = \"stock-db\"");
-        browser.see(".differences", "SELECT items");
+        browser.see(".differences", "UPDATE items");
         browser.click("[aria-label='Without name UPDATE items']", "−");
         browser.see(".builder .chip", "name != \"UPDATE items\"");
     }
@@ -41,11 +41,13 @@ class ExploreTest {
     @Test
     void theMapShowsWhoCallsWhom(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/?p=map"));
-        browser.see(".map-scroll", "postgresql products");
+        browser.see(".viewport", "postgresql products");
         browser.see(".calls tbody tr", "bank-gateway");
+        browser.type(".viewport > div", "+");
+        browser.see(".viewport > .zoomed", "");
         browser.enter("#query", "{ status = error }");
         browser.see(".calls tbody tr", "100%");
-        assertThat(browser.count(".map-scroll .database")).isZero();
+        assertThat(browser.count(".viewport .database")).isZero();
         browser.click(".calls tbody a", "payment");
         browser.see(".builder", "");
         browser.see(".charts", "Duration");

@@ -26,6 +26,8 @@ class FilesTest {
     void thePageAndItsFilesAreServed(@TempDir Path data) throws Exception {
         try (RunningTempo tempo = new RunningTempo(data)) {
             assertThat(tempo.get("/").headers().firstValue("location")).hasValue("ui/");
+            assertThat(tempo.get("/ui?tenant=a&p=map").headers().firstValue("location"))
+                    .hasValue("ui/?tenant=a&p=map");
             HttpResponse<byte[]> page = tempo.get("/ui/");
             assertThat(page.headers().firstValue("content-security-policy"))
                     .hasValueSatisfying(

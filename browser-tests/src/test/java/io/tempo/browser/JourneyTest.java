@@ -41,14 +41,17 @@ class JourneyTest {
     }
 
     @Test
-    void aFailingRequestIsTwoClicksAway(Browser browser) {
+    void theCauseOfAFailureIsOnTheFirstPage(Browser browser) {
         browser.open(tempo.address("/"));
+        String cause = "HttpTimeoutException the bank did not answer within 300 ms";
+        browser.see(".found .cause", cause);
         browser.click(".summary a", "have errors");
         browser.see("#query", "{ status = error }");
-        browser.see(".matches", "POST /v2/charges");
+        browser.see(".summary", "spans match");
         browser.click(".found b", "POST /checkout");
-        browser.see(".row.match.failed", "bank-gateway");
-        browser.type("body", "n", "n", "n");
+        browser.see("main > .cause", cause);
+        browser.see(".row.failed", "the bank did not answer");
+        browser.press("e");
         browser.see(".details h2", "POST /v2/charges");
         browser.see(".details .message", "503 Service Unavailable");
         browser.see(".details", "the bank did not answer within 300 ms");
@@ -78,8 +81,11 @@ class JourneyTest {
         browser.press(Keys.ENTER);
         browser.see(".matches", "Charge card");
         browser.press("&& status == error");
-        browser.see(".mistake", "unexpected '='");
         browser.see("#query >>> .wrong", "=");
+        browser.click(".correction button", "&& status = error");
+        browser.see(".found .cause", "bank-gateway");
+        browser.enter("#query", "{ name = } ");
+        browser.see(".mistake", "unexpected '}'");
         browser.enter("#query", "receipt");
         browser.see(".matches", "Send receipt");
         browser.enter("#query", "get /products/{id}");
@@ -120,6 +126,11 @@ class JourneyTest {
         browser.see(".details dt", MARKUP);
         browser.see(".details dd", "javascript:alert(1)");
         assertThat(browser.count("main img, main b b, dd.text a")).isZero();
+        browser.click("[role=tab]", "Flame graph");
+        browser.see(".frame", MARKUP);
+        browser.click("nav a", "Errors");
+        browser.see(".error-groups .why", MARKUP);
+        assertThat(browser.count("main img, main b b")).isZero();
         browser.click(".brand", "tempo");
         browser.click("#query", "");
         browser.press("bold");
@@ -131,7 +142,10 @@ class JourneyTest {
         Shop shop = new Shop(2);
         Shop.Made root = shop.root("batch", "Nightly", System.currentTimeMillis() * 1_000_000, 900);
         for (int i = 0; i < 5000; i++) {
-            root.call("worker", "Step " + i, i / 10.0, 3);
+            Shop.Made step = root.call("worker", "Step " + i, i / 10.0, 3);
+            if (i == 2500) {
+                step.fail("deadlock detected", null);
+            }
         }
         root.finish();
         tempo.send(shop.request());
@@ -141,6 +155,28 @@ class JourneyTest {
         browser.type(".waterfall", Keys.END);
         browser.see(".row", "Step 4999");
         assertThat(browser.count(".row")).isLessThan(200);
+        browser.see(".ancestors", "batch Nightly");
+        browser.see(".cause", "deadlock detected");
+        browser.type("#find", "deadlock");
+        browser.see(".find", "1 match");
+        browser.press(Keys.ENTER);
+        browser.see(".row.match", "Step 2500");
+    }
+
+    @Test
+    void aYoungTraceCompletesItself(Browser browser) throws Exception {
+        Shop shop = new Shop(4);
+        Shop.Made root =
+                shop.root("kiosk", "Print ticket", System.currentTimeMillis() * 1_000_000, 9);
+        root.call("printer", "Feed paper", 1, 3).finish();
+        tempo.send(shop.request());
+        browser.open(tempo.address("/"));
+        browser.click(".found em", "the root span has not arrived");
+        browser.see(".row.absent", "not received");
+        root.finish();
+        tempo.send(shop.request());
+        browser.see(".heading h1", "Print ticket");
+        browser.see(".facts", "1 new span");
     }
 
     @Test
@@ -150,7 +186,7 @@ class JourneyTest {
             browser.open(shared.address("/"));
             browser.enter("input[name=tenant]", "team-a");
             browser.see(".tenant", "team-a");
-            browser.see("h1", "Waiting for the first span");
+            browser.see(".command", "-H 'X-Scope-OrgID: team-a'");
             browser.click("nav a", "Status");
             browser.see(".tenant", "team-a");
             browser.see("h1", "Ready");

@@ -1,6 +1,6 @@
 package io.tempo.browser;
 
-import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
+import io.tempo.app.demo.DemoShop;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -8,6 +8,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 
 /** Makes the pictures of the documentation; no test, and run by {@code docs/screenshots.sh}. */
 class Screenshots {
@@ -19,45 +20,37 @@ class Screenshots {
         Files.createDirectories(FOLDER);
         try (Browser browser = Browser.start();
                 RunningTempo tempo = new RunningTempo(data)) {
-            tempo.send(outage());
+            Instant now = Instant.now();
+            DemoShop shop = new DemoShop(3, now);
+            for (int minutes = 60; minutes > 0; minutes -= 5) {
+                Instant from = now.minusSeconds(60L * minutes);
+                tempo.send(shop.traffic(from, from.plusSeconds(300)));
+            }
             browser.size(1280, 760);
             browser.theme("light");
             browser.open(tempo.address("/"));
-            browser.see(".summary", "newest of");
+            browser.see(".summary", "have errors");
+            browser.see(".heat", "");
             save(browser, "search.png");
-            browser.open(tempo.address("/ui/?p=map"));
-            browser.see("main", "catalog");
+            browser.click("nav a", "Errors");
+            browser.see(".error-groups li:first-child .examples a", "");
+            browser.see(".error-groups li:last-child .examples a", "");
+            save(browser, "errors.png");
+            browser.click("nav a", "Map");
+            browser.see(".viewport", "catalog");
             save(browser, "map.png");
-            browser.open(tempo.address("/ui/?p=explore"));
-            browser.see("main tbody", "web");
+            browser.click("nav a", "Explore");
+            browser.see(".groups tbody", "storefront");
             save(browser, "explore.png");
-            browser.open(tempo.address("/ui/?q=%7B%20status%20%3D%20error%20%7D"));
-            browser.click(".found b", "POST /checkout");
+            browser.enter("#query", "constraint violation");
+            browser.see(".builder .chip", "constraint violation");
+            browser.click("nav a", "Search");
+            browser.click(".found .cause", "INSERT order_lines");
             browser.theme("dark");
-            browser.click(".row .operation", "POST /v2/charges");
             browser.see(".details", "Span");
+            browser.see(".row .about", "qty=0");
             save(browser, "trace.png");
         }
-    }
-
-    /** An hour of the shop, in which the bank is out of order for ten minutes. */
-    private static ExportTraceServiceRequest outage() {
-        Shop shop = new Shop(3);
-        long hour = 3_600_000_000_000L;
-        long now = System.currentTimeMillis() * 1_000_000 - 2_000_000_000;
-        int traces = 3000;
-        for (int i = 0; i < traces; i++) {
-            long start = now - hour + i * (hour / traces);
-            boolean outage = i > traces * 0.55 && i < traces * 0.72;
-            switch (i % 9) {
-                case 0, 4 ->
-                        shop.checkout(start, outage || i % 200 == 192, i % (outage ? 2 : 31) == 0);
-                case 2, 6 -> shop.cart(start);
-                case 3 -> shop.search(start);
-                default -> shop.product(start);
-            }
-        }
-        return shop.request();
     }
 
     private static void save(Browser browser, String name) throws IOException {

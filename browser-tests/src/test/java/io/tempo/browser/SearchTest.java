@@ -1,5 +1,7 @@
 package io.tempo.browser;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.openqa.selenium.Keys;
@@ -55,13 +57,47 @@ class SearchTest {
     }
 
     @Test
+    void keysLeadFromTheQueryToASpanAndBack(Browser browser, RunningTempo tempo) {
+        browser.open(tempo.address("/ui/"));
+        browser.see("#query", "");
+        browser.see(".found", "GET /cart");
+        browser.press(Keys.ARROW_DOWN);
+        browser.press(Keys.ARROW_DOWN.toString().repeat(30));
+        String result = browser.see(".found a:focus", "").getDomAttribute("href");
+        browser.press(Keys.ENTER);
+        browser.see(".waterfall:focus", "");
+        browser.back();
+        assertThat(browser.see(".found a:focus", "").getDomAttribute("href")).isEqualTo(result);
+        browser.press("/");
+        browser.press("http.response.status_code=503", Keys.ENTER);
+        browser.see(".builder .chip", "span.http.response.status_code = 503");
+        browser.see(".matches", "POST /v2/charges");
+    }
+
+    @Test
+    void theBuilderAndHintsAddWhatIsMissing(Browser browser, RunningTempo tempo) {
+        browser.open(tempo.address("/ui/"));
+        browser.click(".builder .add", "+ Condition");
+        browser.awaitAnswer("search/tags");
+        browser.type(".builder [name=field]", "http.response.status_code");
+        browser.type(".builder [name=value]", "\"503\"", Keys.ENTER);
+        browser.click(".nothing .correction a", "http.response.status_code = 503");
+        browser.see(".matches", "POST /v2/charges");
+        browser.enter("#query", "{ service.name = stock }");
+        browser.click(".correction button", "{ resource.service.name = \"stock\" }");
+        browser.see(".matches", "Reserve items");
+    }
+
+    @Test
     void ifNothingMatchesItSaysWhichConditionIsOneTooMany(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/"));
         browser.click("#query", "");
         browser.press("{ name = \"Charge card\" && status = ok", Keys.ENTER);
         browser.click(".nothing .chip", "status = ok");
         browser.see(".matches", "Charge card");
+        // The newest checkout has failed, so its cause comes before the match.
         browser.type(".found a", Keys.ARROW_DOWN);
+        browser.press(Keys.ARROW_DOWN);
         browser.press(Keys.ENTER);
         browser.see(".details h2", "Charge card");
     }

@@ -43,7 +43,11 @@ final class ShopInBrowser implements ParameterResolver, BeforeAllCallback, After
 
     @Override
     public void afterEach(ExtensionContext context) {
-        shared(context).browser.checkLogs();
+        Browser browser = shared(context).browser;
+        // Pages keep asking for young traces and the status, also of a test's own server, which may
+        // have stopped just now.
+        browser.open("about:blank");
+        browser.checkLogs("net::ERR_CONNECTION_REFUSED");
     }
 
     private static Shared shared(ExtensionContext context) {

@@ -5,17 +5,17 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.core.config.Config;
 import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.config.StorageBackend;
+import io.tempo.core.config.Target;
 import io.tempo.core.config.UiConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.api.QueryLimits;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Function;
 
-/**
- * The server settings that the web UI needs, as JSON: links to other tools, and the longest time
- * ranges of queries.
- */
+/** Server settings that the page needs, as JSON: links to other tools, query limits, disk space. */
 public final class Settings {
 
     private final Config config;
@@ -48,7 +48,25 @@ public final class Settings {
                 .put(
                         "metricsSeconds",
                         first(own.maxMetricsDuration(), common.metrics().maxDuration()));
+        if (config.target() == Target.ALL) {
+            addDisk(json, "Recent spans", config.liveStore().wal().path());
+        }
+        if (config.storage().trace().backend() == StorageBackend.LOCAL) {
+            addDisk(json, "Blocks", config.storage().trace().local().path());
+        }
         return json.toString();
+    }
+
+    /** Adds the size of a folder's file system, unless the folder does not exist. */
+    private static void addDisk(ObjectNode json, String use, Path folder) {
+        long totalBytes = folder.toFile().getTotalSpace();
+        if (totalBytes > 0) {
+            json.withArray("disks")
+                    .addObject()
+                    .put("use", use)
+                    .put("totalBytes", totalBytes)
+                    .put("usableBytes", folder.toFile().getUsableSpace());
+        }
     }
 
     private static long first(Duration own, Duration common) {

@@ -94,8 +94,8 @@ public final class WebUi {
                 .build(Access.READ.apply((ctx, req) -> settings(ctx)));
         Session.register(server, home + "session");
         route(server, home + "{file}", (ctx, req) -> file(ctx.pathParam("file"), req.headers()));
-        route(server, apiPrefix + "/ui", (ctx, req) -> redirect("ui/"));
-        route(server, "/", (ctx, req) -> redirect(home.substring(1)));
+        route(server, apiPrefix + "/ui", (ctx, req) -> redirect("ui/", ctx));
+        route(server, "/", (ctx, req) -> redirect(home.substring(1), ctx));
     }
 
     private static void route(ServerBuilder server, String path, HttpService service) {
@@ -105,9 +105,10 @@ public final class WebUi {
                 .build(Access.OPEN.apply(service));
     }
 
-    private static HttpResponse redirect(String relative) {
+    private static HttpResponse redirect(String relative, ServiceRequestContext ctx) {
+        String location = ctx.query() == null ? relative : relative + "?" + ctx.query();
         return HttpResponse.of(
-                ResponseHeaders.of(HttpStatus.FOUND, HttpHeaderNames.LOCATION, relative));
+                ResponseHeaders.of(HttpStatus.FOUND, HttpHeaderNames.LOCATION, location));
     }
 
     private HttpResponse settings(ServiceRequestContext ctx) {

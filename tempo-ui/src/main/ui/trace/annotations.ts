@@ -1,0 +1,82 @@
+import { textAt } from '../api/values';
+import { failureIn } from './cause';
+import { usageOf } from './genAi';
+import { ERROR, nameOf, type Trace } from './model';
+import type { Details } from './otlp';
+
+/** What a row of the waterfall shows besides the outline. */
+export interface Annotation {
+  /** The status code, address, statement or model; empty if the name says it all. */
+  about: string;
+  /** The message of a failed span; empty if it has none. */
+  failure: string;
+  /** `after` is in nanoseconds from the start of the span. */
+  events: { name: string; after: number }[];
+}
+
+/** Sums over the calls to language models and tools. */
+export interface ModelCalls {
+  calls: number;
+  tools: number;
+  /** Tokens. */
+  input: number;
+  output: number;
+  models: string[];
+}
+
+export interface Annotations {
+  /** By place. */
+  spans: (Annotation | undefined)[];
+  genAi: ModelCalls;
+}
+
+const LONGEST = 200;
+const MOST_EVENTS = 50;
+
+export function annotationsOf(trace: Trace, detailsOf: (place: number) => Details | undefined): Annotations {
+  const spans = new Array<Annotation | undefined>(trace.count);
+  const genAi: ModelCalls = { calls: 0, tools: 0, input: 0, output: 0, models: [] };
+  // An agent's span may repeat the tokens of the calls below it. Going backwards, the last counted place tells whether there are such calls.
+  let counted = Infinity;
+  for (let place = trace.count - 1; place >= 0; place--) {
+    const details = detailsOf(place);
+    if (!details) {
+      continue;
+    }
+    const { exceptionType = '', message = exceptionType } = trace.status[place] === ERROR ? failureIn(details) : {};
+    const about = oneLine(aboutOf(details, nameOf(trace, place)));
+    const events = details.events.slice(0, MOST_EVENTS).map(({ name, after }) => ({ name, after }));
+    spans[place] = { about, failure: /^HTTP \d+$/.test(message) ? '' : oneLine(message), events };
+    const { model, input, output } = usageOf(details.attributes);
+    const operation = textAt(details.attributes, 'gen_ai.operation.name');
+    genAi.tools += Number(operation === 'execute_tool');
+    if ((model ?? input ?? output) !== undefined && operation !== 'execute_tool' && counted > place + trace.below[place]!) {
+      counted = place;
+      genAi.calls++;
+      genAi.input += input ?? 0;
+      genAi.output += output ?? 0;
+      if (model && !genAi.models.includes(model)) {
+        genAi.models.unshift(model);
+      }
+    }
+  }
+  return { spans, genAi };
+}
+
+function aboutOf({ attributes }: Details, name: string): string {
+  const first = (...keys: string[]) => keys.map((key) => textAt(attributes, key)).find(Boolean);
+  const { model, input, output } = usageOf(attributes);
+  const [path, query] = [first('url.path'), first('url.query')];
+  const target =
+    first('db.query.text', 'db.statement') ??
+    model ??
+    (path && (query ? `${path}?${query}` : path)) ??
+    first('url.full', 'http.url')?.replace(/^https?:\/\//, '') ??
+    first('http.target', 'http.route', 'messaging.destination.name', 'gen_ai.tool.name', 'server.address');
+  const tokens = (input ?? output) === undefined ? '' : `${input ?? 0} → ${output ?? 0} tokens`;
+  return [first('http.response.status_code', 'http.status_code'), target && !name.includes(target) && target, tokens].filter(Boolean).join(' ');
+}
+
+function oneLine(text: string): string {
+  return text.slice(0, LONGEST).replace(/\s+/g, ' ') + (text.length > LONGEST ? '…' : '');
+}

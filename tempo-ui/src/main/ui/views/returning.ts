@@ -1,0 +1,33 @@
+import type { SearchState } from './searching';
+
+/** The results that a trace was opened from. */
+export interface Left {
+  address: string;
+  state: SearchState;
+  scrollTop: number;
+  /** The address of the link that was followed. */
+  link: string;
+}
+
+let left: Left | undefined;
+let returning = false;
+
+addEventListener('popstate', () => (returning = true), { capture: true });
+addEventListener('click', () => (returning = false), { capture: true });
+
+export function leaveResults(results: Left): void {
+  left = results;
+}
+
+/** The page's own link to the results acts like the browser's Back. */
+export function returnToResults(): void {
+  returning = true;
+}
+
+/** The results to restore, if the user has gone back to them; any other way leads to a new search. */
+export function takeResults(): Left | undefined {
+  const sorted = (address: string) => [...new URLSearchParams(address)].sort().join();
+  const results = returning && left && sorted(left.address) === sorted(location.search) ? left : undefined;
+  left = undefined;
+  return results;
+}
