@@ -387,6 +387,26 @@ class CrashTest {
     }
 
     @Test
+    void aStartReadsNeitherDataNorBloomFilterOfACopiedBlock() throws Exception {
+        try (LiveStoreKit kit = new LiveStoreKit(directory).start()) {
+            byte[] request = Requests.trace(1, 1, 5, kit.clock.instant());
+            kit.push(request);
+            kit.pass(Duration.ofSeconds(35));
+            kit.localFault =
+                    (operation, key) -> {
+                        if (key.endsWith("data.parquet") || key.contains("bloom-")) {
+                            throw new IOException("read at start: " + key);
+                        }
+                    };
+            kit.restart();
+            kit.localFault = (operation, key) -> {};
+
+            assertThat(directory.resolve("wal/damaged")).doesNotExist();
+            assertEachOnce(kit.recent(), keys(request));
+        }
+    }
+
+    @Test
     void damagedLogsAreReportedAndTheRestIsReplayed() throws Exception {
         Random random = new Random(4);
         for (int round = 0; round < 15; round++) {
