@@ -1,6 +1,7 @@
 package io.tempo.app;
 
 import io.tempo.app.blocks.BlocksCommand;
+import io.tempo.app.config.ConfigCommand;
 import io.tempo.app.export.ExportCommand;
 import io.tempo.app.export.ImportCommand;
 import io.tempo.app.loadgen.LoadGenCommand;
@@ -38,6 +39,7 @@ final class TempoCommand implements Callable<Integer> {
                     ExportCommand.class,
                     ImportCommand.class,
                     TokenCommand.class,
+                    ConfigCommand.class,
                     LoadGenCommand.class);
 
     // Without annotations, for which the JVM would generate classes at each start of a server.

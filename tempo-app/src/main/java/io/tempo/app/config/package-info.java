@@ -1,0 +1,2 @@
+/** {@code tempo config}: commands for configuration files. */
+package io.tempo.app.config;

@@ -1,0 +1,124 @@
+package io.tempo.core.config.loader;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+
+import io.tempo.core.config.schema.Position;
+import io.tempo.core.config.schema.YamlNode;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * A YAML mapping that can be edited and written again. Scalars keep their spelling, so references
+ * to the environment survive; comments and anchors do not. Paths are keys joined by dots. Not
+ * thread-safe.
+ */
+final class YamlTree {
+
+    private static final Position NOWHERE = new Position("", 0, 0);
+
+    /** Values are trees, lists of such values, and {@link YamlNode.Scalar}s. */
+    final Map<String, Object> entries = new LinkedHashMap<>();
+
+    static YamlTree of(YamlNode.Mapping mapping) {
+        YamlTree tree = new YamlTree();
+        mapping.entries().forEach(entry -> tree.entries.put(entry.key(), value(entry.value())));
+        return tree;
+    }
+
+    private static Object value(YamlNode node) {
+        return switch (node) {
+            case YamlNode.Mapping mapping -> of(mapping);
+            case YamlNode.Sequence list ->
+                    new ArrayList<>(list.items().stream().map(YamlTree::value).toList());
+            case YamlNode.Scalar scalar -> scalar;
+        };
+    }
+
+    /** A scalar without quotes. */
+    static YamlNode.Scalar plain(String text) {
+        return new YamlNode.Scalar(NOWHERE, text, true);
+    }
+
+    /** The text of a scalar; "" for anything else. */
+    static String text(Object value) {
+        return value instanceof YamlNode.Scalar scalar && !scalar.isNull() ? scalar.text() : "";
+    }
+
+    /** The value at a path; null if there is none. */
+    Object get(String path) {
+        int dot = path.indexOf('.');
+        if (dot < 0) {
+            return entries.get(path);
+        }
+        return entries.get(path.substring(0, dot)) instanceof YamlTree inner
+                ? inner.get(path.substring(dot + 1))
+                : null;
+    }
+
+    /** Sets a value, and creates the mappings above it. */
+    void put(String path, Object value) {
+        int dot = path.indexOf('.');
+        if (dot < 0) {
+            entries.put(path, value);
+            return;
+        }
+        String key = path.substring(0, dot);
+        YamlTree inner = entries.get(key) instanceof YamlTree known ? known : new YamlTree();
+        entries.put(key, inner);
+        inner.put(path.substring(dot + 1), value);
+    }
+
+    /** Removes a value and returns it; null if there is none. */
+    Object remove(String path) {
+        int dot = path.lastIndexOf('.');
+        Object owner = dot < 0 ? this : get(path.substring(0, dot));
+        return owner instanceof YamlTree tree ? tree.entries.remove(path.substring(dot + 1)) : null;
+    }
+
+    /** The document in block style. */
+    @Override
+    public String toString() {
+        StringBuilder out = new StringBuilder();
+        entries.forEach(
+                (key, value) ->
+                        out.append(key.matches("[A-Za-z_][\\w./-]*") ? key : quoted(key))
+                                .append(':')
+                                .append(afterKey(value)));
+        return out.toString();
+    }
+
+    private static String afterKey(Object value) {
+        String text = write(value);
+        if (text.endsWith("\n")) {
+            return "\n" + text.indent(2);
+        }
+        return text.isEmpty() ? "\n" : " " + text + "\n";
+    }
+
+    /** Whole lines for a block, otherwise one value without a line end. */
+    private static String write(Object value) {
+        return switch (value) {
+            case YamlNode.Scalar scalar ->
+                    scalar.plain() && !scalar.text().contains("\n")
+                            ? scalar.text()
+                            : quoted(scalar.text());
+            case List<?> items when items.isEmpty() -> "[]";
+            case List<?> items ->
+                    items.stream()
+                            .map(item -> "- " + write(item).indent(2).strip() + "\n")
+                            .collect(Collectors.joining());
+            default -> value.toString().isEmpty() ? "{}" : value.toString();
+        };
+    }
+
+    /** Single quotes where possible: backslashes in values of the environment then stay text. */
+    private static String quoted(String text) {
+        return text.chars().anyMatch(Character::isISOControl)
+                ? JsonNodeFactory.instance.textNode(text).toString()
+                : "'" + text.replace("'", "''") + "'";
+    }
+}
