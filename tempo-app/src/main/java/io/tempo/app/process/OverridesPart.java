@@ -30,6 +30,9 @@ import io.tempo.core.storage.ObjectStore;
 import io.tempo.metricsgen.processor.ProcessorSettings;
 import io.tempo.metricsgen.series.ClassicNames;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashSet;
@@ -42,6 +45,8 @@ import java.util.stream.Collectors;
 
 /** The stored overrides of a process, their API, and the pages about the limits of tenants. */
 final class OverridesPart {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OverridesPart.class);
 
     private static final String CLIENT = "overrides.user_configurable_overrides.client";
 
@@ -117,7 +122,14 @@ final class OverridesPart {
         } catch (IOException e) {
             throw withKey(config, e);
         }
-        boolean hasTraces = where.root().equals(config.storage().trace().root());
+        String traces = config.storage().trace().root();
+        boolean hasTraces = where.root().equals(traces);
+        if (!hasTraces && where.root().startsWith(traces)) {
+            LOG.warn(
+                    "{} is inside the store of the traces, where its folder is taken for a tenant"
+                            + " without blocks; keep empty_tenant_deletion_enabled off, or move it",
+                    CLIENT);
+        }
         StoredOverrides stored =
                 new StoredOverrides(
                         new OverridesStore(
