@@ -6,10 +6,17 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.linecorp.armeria.client.grpc.GrpcClients;
 
 import io.tempo.app.process.StartException;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.PartialStatus;
+import io.tempo.core.tempopb.QueryInstantRequest;
+import io.tempo.core.tempopb.QueryInstantResponse;
+import io.tempo.core.tempopb.SearchMetrics;
+import io.tempo.core.tempopb.SearchRequest;
+import io.tempo.core.tempopb.SearchResponse;
+import io.tempo.core.tempopb.StreamingQuerierGrpc.StreamingQuerierBlockingStub;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FixedPorts;
 import io.tempo.core.testing.Golden;
@@ -27,6 +34,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -160,6 +168,52 @@ class PeersTest {
                 });
     }
 
+    @Test
+    void streamsCoverAllInstances() throws Exception {
+        start(2, "local", "");
+        send(0, side(false));
+        send(1, side(true));
+
+        for (int instance = 0; instance < 2; instance++) {
+            List<SearchResponse> search = streamSearch(instance, "{ } > { kind = server }");
+            assertThat(search.getLast().getTracesList()).hasSize(TRACES);
+            SearchMetrics jobs = search.getLast().getMetrics();
+            assertThat(jobs.getCompletedJobs()).isEqualTo(jobs.getTotalJobs());
+            QueryInstantResponse count = streamCount(instance);
+            assertThat(count.getStatus()).isEqualTo(PartialStatus.COMPLETE);
+            assertThat(count.getSeries(0).getValue()).isEqualTo(2.0 * TRACES);
+        }
+    }
+
+    private StreamingQuerierBlockingStub streams(int instance) {
+        return GrpcClients.builder("gproto+http://localhost:" + instances.get(instance).grpcPort())
+                .responseTimeout(Duration.ofMinutes(2))
+                .build(StreamingQuerierBlockingStub.class);
+    }
+
+    private List<SearchResponse> streamSearch(int instance, String query) {
+        List<SearchResponse> messages = new ArrayList<>();
+        streams(instance)
+                .search(SearchRequest.newBuilder().setQuery(query).setLimit(99).build())
+                .forEachRemaining(messages::add);
+        return messages;
+    }
+
+    /** The last message of a stream that counts all spans. */
+    private QueryInstantResponse streamCount(int instance) {
+        long now = System.currentTimeMillis() * 1_000_000;
+        List<QueryInstantResponse> messages = new ArrayList<>();
+        streams(instance)
+                .metricsQueryInstant(
+                        QueryInstantRequest.newBuilder()
+                                .setQuery("{} | count_over_time()")
+                                .setStart(now - Duration.ofMinutes(10).toNanos())
+                                .setEnd(now)
+                                .build())
+                .forEachRemaining(messages::add);
+        return messages.getLast();
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"local", "bucket"})
     void replacingInstancesUnderLoadFailsNoRequest(String log) throws Exception {
@@ -209,6 +263,10 @@ class PeersTest {
         JsonNode rate = client.json("/api/metrics/query_range?since=1m&q=%7B%7D%7Crate()");
         assertThat(rate.path("status").asText()).isEqualTo("PARTIAL");
         assertThat(rate.path("message").asText()).contains("instance crashed");
+
+        SearchMetrics jobs = streamSearch(0, "{}").getLast().getMetrics();
+        assertThat(jobs.getCompletedJobs()).isLessThan(jobs.getTotalJobs());
+        assertThat(streamCount(0).getStatus()).isEqualTo(PartialStatus.PARTIAL);
     }
 
     @Test

@@ -165,6 +165,11 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         return context.memory().used();
     }
 
+    /** The account that a takeover shares with this store. */
+    MemoryAccount memory() {
+        return context.memory();
+    }
+
     // ---- start ----
 
     /** Local blocks and those of the backend share a cache: they are asked by the same queries. */

@@ -58,6 +58,7 @@ import java.util.stream.Collectors;
  * Every step can be repeated, also by several instances at once. They never write the same file, so
  * their versions and configurations may differ.
  *
+ * @param memory is charged for segments while they are rebuilt, so that ingestion yields to them
  * @param scratch a directory for the downloads; deleted afterwards
  * @param parallelism requests to the store at a time
  */
@@ -65,6 +66,7 @@ record LogTakeover(
         BlockStore store,
         LiveStoreSettings settings,
         TenantPolicy policy,
+        MemoryAccount memory,
         Path scratch,
         int parallelism) {
     private static final Logger LOG = LoggerFactory.getLogger(LogTakeover.class);
@@ -156,7 +158,7 @@ record LogTakeover(
                     index.tenants.keySet().stream()
                             .collect(Collectors.partitioningBy(index::isSmall));
             Concurrently.Work<UUID> rebuild = id -> block(id, index).ifPresent(blocks::add);
-            Concurrently.forEach(small.get(false), settings.completeBlockConcurrency(), rebuild);
+            Concurrently.forEach(small.get(false), largeSegmentsAtOnce(), rebuild);
             Concurrently.forEach(small.get(true), parallelism, rebuild);
         } finally {
             FileTrees.delete(scratch);
@@ -164,6 +166,12 @@ record LogTakeover(
         // Files of a proposal that loses have no meta; the scheduler deletes them as orphans.
         byte[] decided = log.propose(new Result(blocks, Set.copyOf(lost)).encode());
         return Result.decode(decided, log.resultKey());
+    }
+
+    /** At least one, even without room: answers are partial until the takeover ends. */
+    private int largeSegmentsAtOnce() {
+        int most = settings.completeBlockConcurrency();
+        return memory.isNearlyFullWith(most * settings.maxHeadMemoryBytes()) ? 1 : most;
     }
 
     /** The unpublished block of a segment; empty if none is needed. */
@@ -176,11 +184,17 @@ record LogTakeover(
         if (isPublished(tenant, id)) {
             return Optional.empty(); // Its commit was in a lost object.
         }
-        Segment segment = replay(id, index);
-        return segment.isEmpty() ? Optional.empty() : Optional.of(upload(tenant, segment, id));
+        // The segment is never queried or appended to, so it needs no log.
+        Segment segment = new Segment(UUID.randomUUID(), Instant.EPOCH, null);
+        try {
+            replay(id, index, segment);
+            return segment.isEmpty() ? Optional.empty() : Optional.of(upload(tenant, segment, id));
+        } finally {
+            memory.add(-segment.accountedBytes);
+        }
     }
 
-    private static Segment replay(UUID id, Index index) throws IOException {
+    private void replay(UUID id, Index index, Segment segment) throws IOException {
         Set<TraceId> elsewhere = new HashSet<>();
         for (SealedLog.Place place : index.carriedOut.getOrDefault(id, List.of())) {
             SpanBatch batch = scan(place.read());
@@ -188,8 +202,6 @@ record LogTakeover(
                 elsewhere.add(batch.traceId(s));
             }
         }
-        // The segment is never queried or appended to, so it needs no log.
-        Segment segment = new Segment(UUID.randomUUID(), Instant.EPOCH, null);
         for (SealedLog.Place place : index.records.get(id)) {
             LogRecord record = place.read();
             SegmentRecord parsed = parse(record);
@@ -199,8 +211,10 @@ record LogTakeover(
                                 .formatted(record.type()));
             }
             Replay.append(segment, parsed, scan(record), elsewhere);
+            long bytes = segment.memoryBytes();
+            memory.add(bytes - segment.accountedBytes);
+            segment.accountedBytes = bytes;
         }
-        return segment;
     }
 
     private BlockMeta upload(TenantId tenant, Segment segment, UUID replaced) throws IOException {

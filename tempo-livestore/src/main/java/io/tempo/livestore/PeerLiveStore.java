@@ -321,6 +321,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                                 backend.store(),
                                 settings,
                                 policy,
+                                current.store.memory(),
                                 directory(UUID.randomUUID()),
                                 options.parallelRequests)
                         .run(incarnation);

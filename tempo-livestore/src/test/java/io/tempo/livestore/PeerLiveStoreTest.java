@@ -6,6 +6,7 @@ import static io.tempo.core.config.PeersConfig.Log.LOCAL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tempo.core.config.PeersConfig;
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.Roster;
 import io.tempo.core.recent.LivePart;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -29,6 +32,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 
 /** Identical instances in chosen situations; {@link PeerSchedulesTest} has random ones. */
@@ -140,6 +144,47 @@ class PeerLiveStoreTest {
         Instance next = peers.start(BUCKET, "empty", first.address);
         peers.pass(SimulatedPeers.TICK);
         assertWhole(next);
+    }
+
+    @Test
+    void aTakeoverCountsAgainstTheMemoryLimitUntilItEnds() {
+        Instance lost = peers.start(BUCKET);
+        lost.send(peers.request(TRACES));
+        Instance other = peers.start(BUCKET);
+        lost.kill();
+        UUID log = lost.peer.self().orElseThrow().id();
+        LiveStore store = other.store.liveStore().orElseThrow();
+        AtomicLong peak = new AtomicLong();
+
+        other.atRequest =
+                key -> {
+                    if (key.startsWith(SimulatedPeers.TENANT.value())
+                            && peak.accumulateAndGet(store.memoryBytes(), Math::max) > 0) {
+                        throw new IOException("the upload fails");
+                    }
+                };
+        assertThat(other.step(() -> other.store.takeOver(log))).isFalse();
+        assertThat(peak).hasPositiveValue();
+        assertThat(store.memoryBytes()).isZero();
+
+        other.atRequest = _ -> {};
+        assertThat(other.step(() -> other.store.takeOver(log))).isTrue();
+        assertThat(store.memoryBytes()).isZero();
+    }
+
+    /** As when a machine is cloned with its disk. */
+    @ParameterizedTest
+    @EnumSource
+    void aRunningInstanceOfTheSameNameIsNotRemoved(PeersConfig.Log log) throws IOException {
+        Instance original = peers.start(log);
+        original.send(peers.request(TRACES));
+        Instance clone = peers.start(log, "clone", "clone:9095", original.disk);
+        List<Member> members = clone.peer.roster().members();
+
+        assertThat(clone.step(clone.peer::takeOverMissing)).isTrue();
+
+        assertThat(clone.peer.roster().members()).hasSize(2).isEqualTo(members);
+        assertWhole(clone);
     }
 
     @Test

@@ -112,9 +112,13 @@ final class SimulatedPeers implements AutoCloseable {
     }
 
     Instance start(PeersConfig.Log log, String disk, String address) {
+        return start(log, disk, address, disk);
+    }
+
+    Instance start(PeersConfig.Log log, String disk, String address, String name) {
         Instance instance = new Instance(log, disk, address);
         instances.add(instance);
-        instance.step(instance::join);
+        instance.step(() -> instance.join(name));
         return instance;
     }
 
@@ -284,8 +288,8 @@ final class SimulatedPeers implements AutoCloseable {
             }
         }
 
-        private void join() throws IOException, InterruptedException {
-            peer.join(disk, address, log, "test", store);
+        private void join(String name) throws IOException, InterruptedException {
+            peer.join(name, address, log, "test", store);
             awaitIdle();
             peer.heartbeat();
             peer.maintain();

@@ -280,7 +280,7 @@ public final class Peer {
         }
         if (predecessors.contains(member.id())) {
             // The spans of a local log are here now, so the others must know this member first.
-            return announced || member.log() == PeersConfig.Log.BUCKET;
+            return (announced || member.log() == PeersConfig.Log.BUCKET) && hasEnded(member);
         }
         if (member.log() == PeersConfig.Log.LOCAL) {
             return entry.silence().compareTo(times.removal()) >= 0 && !answers(member);
@@ -288,6 +288,21 @@ public final class Peer {
         // Members step in one after another, so that usually only one does the work.
         Duration turn = times.outdated().multipliedBy(Math.max(0, roster.active().indexOf(self)));
         return entry.silence().compareTo(times.timeout().plus(turn)) >= 0;
+    }
+
+    /**
+     * Checks a presumed predecessor: a machine cloned with its disk has the same name, but runs.
+     */
+    private boolean hasEnded(Member predecessor) {
+        if (!answers(predecessor)) {
+            return true;
+        }
+        predecessors.remove(predecessor.id());
+        LOG.warn(
+                "{} is running with the name or address of this instance. If live_store.wal.path"
+                        + " was copied, stop one of the two and delete peers/name in it",
+                predecessor);
+        return false;
     }
 
     /**
