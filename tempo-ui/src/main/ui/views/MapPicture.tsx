@@ -50,7 +50,9 @@ export function MapPicture({ places, calls, view }: { places: Place[]; calls: Ca
     const [from, to] = [layout.nodes.get(call.from)!, layout.nodes.get(call.to)!];
     const back = from.column >= to.column;
     const points = [
-      { x: left(from.column) + (back ? 0 : WIDTH), y: middle(from.row) },
+      { x: left(from.column) + (from.column > to.column ? 0 : WIDTH), y: middle(from.row) },
+      // Within a column, an arrow goes around the boxes.
+      ...(from.column === to.column ? [{ x: left(from.column) + WIDTH + MARGIN, y: middle((from.row + to.row) / 2) }] : []),
       ...(layout.bends.get(call) ?? []).flatMap(({ column, row }) => {
         const ends = [{ x: left(column), y: middle(row) }, { x: left(column) + WIDTH, y: middle(row) }];
         return back ? ends.reverse() : ends;

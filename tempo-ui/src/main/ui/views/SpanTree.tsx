@@ -88,6 +88,12 @@ export function SpanTree(props: Props) {
       setCursor(selected);
     }
   }, [selected]);
+  // A new search shows its first match, wherever the cursor was.
+  useEffect(() => {
+    if (first !== undefined) {
+      setCursor(undefined);
+    }
+  }, [first]);
   useLayoutEffect(() => {
     if (current < 0 || (current === 0 && top === 0)) {
       return; // to ask how far it is scrolled would lay out the page once more

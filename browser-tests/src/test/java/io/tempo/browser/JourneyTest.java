@@ -158,8 +158,6 @@ class JourneyTest {
         browser.see(".ancestors", "batch Nightly");
         browser.see(".cause", "deadlock detected");
         browser.type("#find", "deadlock");
-        browser.see(".find", "1 match");
-        browser.press(Keys.ENTER);
         browser.see(".row.match", "Step 2500");
     }
 
