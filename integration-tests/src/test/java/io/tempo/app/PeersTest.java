@@ -64,7 +64,7 @@ class PeersTest {
                             "backend: local\n    local: {path: \"%s/blocks\"}".formatted(folder),
                             """
                             peers: {enabled: true, log: %s, heartbeat_timeout: 5m}
-                            live_store: {wal: {path: "%s/live-%d"}, max_block_duration: 1h}
+                            live_store: {wal: {path: "%s/live-%d"}}
                             %s
                             """
                                     .formatted(log, folder, started++, yaml));

@@ -5,7 +5,6 @@ import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.otlp.TraceEncoder;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -205,8 +204,7 @@ final class SegmentCompleter {
                 to++;
             }
             int count = spans.count(from, to);
-            SpanBatch batch =
-                    encode(TraceEncoder.encode(columns, spans.spans(), spans.first(from), count));
+            SpanBatch batch = encode(spans.encode(columns, from, to));
             if (batch.spanCount() != count) {
                 throw new IOException(
                         "expected %d spans, encoded %d".formatted(count, batch.spanCount()));

@@ -1,8 +1,10 @@
 package io.tempo.livestore;
 
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.otlp.TraceEncoder;
 
 import java.util.Arrays;
+import java.util.stream.IntStream;
 
 /**
  * The spans of some traces, one trace after another, each in order of arrival. Unlike {@link
@@ -40,13 +42,25 @@ record SpansByTrace(int[] spans, int[] start) {
         return new SpansByTrace(spans, start);
     }
 
-    /** Position of a trace's first span. */
-    int first(int trace) {
-        return start[trace];
-    }
-
     /** Spans of the traces from {@code from} to {@code to}. */
     int count(int from, int to) {
         return start[to] - start[from];
+    }
+
+    /** The traces from {@code from} to {@code to} as an OTLP request. */
+    byte[] encode(SpanColumns columns, int from, int to) {
+        // The last root to arrive names a trace, and grouping by resource reorders spans.
+        return IntStream.range(from, to).anyMatch(trace -> hasSeveralRoots(columns, trace))
+                ? TraceEncoder.encodeInOrder(
+                        columns, Arrays.copyOfRange(spans, start[from], start[to]))
+                : TraceEncoder.encode(columns, spans, start[from], count(from, to));
+    }
+
+    private boolean hasSeveralRoots(SpanColumns columns, int trace) {
+        int roots = 0;
+        for (int p = start[trace]; p < start[trace + 1]; p++) {
+            roots += columns.spanParentIdLength[spans[p]] == 0 ? 1 : 0;
+        }
+        return roots > 1;
     }
 }

@@ -251,6 +251,25 @@ class LiveStoreTest {
         assertThat(walFiles()).isEmpty();
     }
 
+    /** The last root names the trace. */
+    @Test
+    void carryingOverKeepsTheOrderOfSeveralRoots() throws Exception {
+        kit.start();
+        kit.push(trace(1, 1, 1));
+        kit.clock.advance(Duration.ofSeconds(28));
+        long span = 10;
+        for (String service : List.of("cart", "shop", "cart")) {
+            kit.push(Requests.trace(2, span++, 1, kit.clock.instant(), "", service));
+        }
+        kit.pass(Duration.ofSeconds(2));
+
+        assertThat(kit.counter("tempo_live_store_traces_carried_total")).isEqualTo(1);
+        try (RecentView view = kit.store.open(TENANT)) {
+            SpanColumns carried = ((LivePart) view.parts().getFirst()).find(new TraceId(0x7777, 2));
+            assertThat(carried.spanId).startsWith(10, 11, 12);
+        }
+    }
+
     @Test
     void whatIsCarriedOverWhileTheStoreStopsIsStored() throws Exception {
         AtomicBoolean failing = new AtomicBoolean();

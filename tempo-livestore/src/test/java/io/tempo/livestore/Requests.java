@@ -24,6 +24,12 @@ public final class Requests {
 
     /** As before, each with an attribute of some text. */
     public static byte[] trace(long trace, long firstSpan, int spans, Instant at, String text) {
+        return trace(trace, firstSpan, spans, at, text, "shop");
+    }
+
+    /** As before, of a service. */
+    static byte[] trace(
+            long trace, long firstSpan, int spans, Instant at, String text, String service) {
         ScopeSpans.Builder scope = ScopeSpans.newBuilder();
         long nanos = at.getEpochSecond() * 1_000_000_000L + at.getNano();
         for (int i = 0; i < spans; i++) {
@@ -42,7 +48,7 @@ public final class Requests {
                                 .setResource(
                                         Resource.newBuilder()
                                                 .addAttributes(
-                                                        Traces.attribute("service.name", "shop")))
+                                                        Traces.attribute("service.name", service)))
                                 .addScopeSpans(scope))
                 .build()
                 .toByteArray();

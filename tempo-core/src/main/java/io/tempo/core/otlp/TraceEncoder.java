@@ -35,9 +35,13 @@ public final class TraceEncoder {
      * of their first spans, and so do the scopes within a resource and the spans within a scope.
      */
     public static byte[] encode(SpanColumns columns, int[] spans, int from, int count) {
-        int[] ordered = SpanGrouping.group(columns, spans, from, count);
-        TraceEncoder encoder = new TraceEncoder(columns, expectedBytes(count));
-        encoder.resources(ordered);
+        return encodeInOrder(columns, SpanGrouping.group(columns, spans, from, count));
+    }
+
+    /** Encodes spans in the given order, repeating resources and scopes where they alternate. */
+    public static byte[] encodeInOrder(SpanColumns columns, int[] spans) {
+        TraceEncoder encoder = new TraceEncoder(columns, expectedBytes(spans.length));
+        encoder.resources(spans);
         return encoder.out.toByteArray();
     }
 
