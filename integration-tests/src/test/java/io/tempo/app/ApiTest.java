@@ -197,7 +197,7 @@ class ApiTest {
                     /api/v2/traces/1?q=%7B%7D&match_depth=-2  | invalid value for match_depth: must be >= -1
                     /api/v2/traces/1?q=%7B%7D&keep_hierarchy=x | invalid value for keep_hierarchy
                     /api/v2/traces/1?q=%7B%7D%7Ccount()%3E1   | invalid TraceQL filter
-                    /api/search?q=%7B%7D&tags=a%3Db           | q and tags are two ways to ask the same: give one of them
+                    /api/search?q=%7B%7D&tags=a%3Db           | q and tags cannot be used together: give one of them
                     /api/search?tags=a%3D1%20a%3D2            | invalid tags: tag a has been set twice
                     /api/search?tags=a%3D%22x                 | invalid tags: unterminated quoted value
                     /api/search?minDuration=5                 | invalid minDuration
@@ -208,7 +208,7 @@ class ApiTest {
                     /api/search?limit=-1                      | invalid limit
                     /api/search?spss=x                        | invalid spss
                     /api/search?start=5&end=4                 | start must be before end: got start=5 end=4
-                    /api/search?end=4                         | start and end come together: only end was given
+                    /api/search?end=4                         | start and end must be given together: only end was given
                     /api/search?start=4                       | start
                     /api/search?start=x&end=4                 | start
                     /api/search?since=x                       | invalid since

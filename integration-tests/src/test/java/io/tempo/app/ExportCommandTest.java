@@ -80,7 +80,7 @@ class ExportCommandTest {
                         .resolve("meta.json"));
         Outcome outcome = exportStored("{ }");
         assertThat(outcome.code()).isEqualTo(1);
-        assertThat(outcome.err()).contains("block " + damaged + " is left out");
+        assertThat(outcome.err()).contains("block " + damaged + " is skipped");
         assertThat(spans()).hasSize(GoldenTraces.SPANS);
 
         String storage = "--storage.trace.local.path=" + folder.resolve("blocks");
