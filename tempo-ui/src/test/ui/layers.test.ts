@@ -5,7 +5,7 @@ const arrows = (text: string): Arrow[] => text.split(' ').map((pair) => ({ from:
 const NAMES = [...'abcdef'];
 
 test('calls lead to the right, and nothing covers anything', () => {
-  // With a long way from a to d, and a cycle of b and c.
+  // With a long edge from a to d, and a cycle of b and c.
   const calls = arrows('ab bc cd ad ae ef cb');
   const { nodes, bends, columns } = layOut(NAMES, calls);
   const column = (key: string) => nodes.get(key)!.column;

@@ -3,7 +3,7 @@ import { placeAt } from '../../main/ui/query/place';
 import { tokenize } from '../../main/ui/query/tokens';
 import { equal, test } from './testing';
 
-/** What is wanted at the place marked with "|". */
+/** The completion expected at the position marked with "|". */
 function at(marked: string) {
   const cursor = marked.indexOf('¦');
   return placeAt(marked.replace('¦', ''), cursor);

@@ -13,7 +13,7 @@ export function test(name: string, body: () => void): void {
   (globalThis.tested ??= []).push([name, failure]);
 }
 
-/** Compares what JSON tells of two values. */
+/** Compares two values by their JSON form. */
 export function equal(actual: unknown, expected: unknown): void {
   const [found, wanted] = [actual, expected].map((value) => JSON.stringify(value, (_, part) => (typeof part === 'bigint' ? `${part}n` : part), 1));
   if (found !== wanted) {

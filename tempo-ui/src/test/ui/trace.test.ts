@@ -10,7 +10,10 @@ import { foldingOf, foldingText, revealing, rowsOf, turned } from '../../main/ui
 import { treeOf } from '../../main/ui/trace/tree';
 import { equal, test } from './testing';
 
-/** A trace of spans written as `id parent from length service kind name`; without another name, theirs is the id. A seventh word marks a failure. */
+/**
+ * A trace of spans written as `id parent from length service kind name`; the name defaults to the id. A seventh word
+ * marks a failure.
+ */
 function traceOf(...lines: string[]): Trace {
   const spans = lines.map((line) => line.split(' '));
   return treeOf(
@@ -41,7 +44,7 @@ function traceOf(...lines: string[]): Trace {
   );
 }
 
-/** Rows as their names, indented by points; runs as `3×name`. */
+/** Rows as their names, indented with dots; runs as `3×name`. */
 function shown(trace: Trace, fold = '', only?: number[], selected = -1): string[] {
   const folding = revealing(trace, foldingOf(trace, fold), selected);
   const { place, level } = rowsOf(trace, folding, only, selected);
@@ -59,7 +62,7 @@ test('spans stand below their parents, also if those are absent or go in circles
 
 test('the critical path is what a trace waited for', () => {
   equal(path(traceOf('a - 0 100', 'b a 10 50', 'c a 10 80', 'd a 92 4', 'e c 20 90')), ['a 96-100', 'a 90-92', 'a 0-10', 'c 10-20', 'e 20-90', 'd 92-96']);
-  // Two that follow each other, though clocks of milliseconds overlap them.
+  // Two sequential spans that overlap because of millisecond clocks.
   equal(path(traceOf('a - 0 2000', 'b a 0 1001', 'c a 1000 1000')), ['b 0-1000', 'c 1000-2000']);
   // The parent of b is missing.
   equal(path(traceOf('a - 0 100', 'b 9 60 80')), ['a 0-100']);

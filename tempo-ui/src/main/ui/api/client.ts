@@ -1,7 +1,7 @@
 import { awaitSignIn, signInCount } from '../state/signIn';
 import { currentView } from '../state/url';
 
-/** A part of a query: line and column count from one, column and length in code points. */
+/** A range in a query: line and column start at one; column and length are in code points. */
 export interface Place {
   line: number;
   column: number;
@@ -10,7 +10,7 @@ export interface Place {
 
 const NO_ANSWER = 'The server does not answer. Is it running, and are you still signed in?';
 
-/** An answer that says why there is no result, and for a mistake in a query where it is. */
+/** An error response, with the position if it is an error in a query. */
 export class ApiError extends Error {
   constructor(
     readonly status: number,
@@ -25,7 +25,7 @@ export class ApiError extends Error {
     return this.message === NO_ANSWER || this.status >= 429;
   }
 
-  /** Whether the server wants to know whose data to show. */
+  /** Whether the server requires a tenant id. */
   get wantsTenant(): boolean {
     return this.status === 401 && this.message.includes('no org id');
   }
@@ -33,7 +33,7 @@ export class ApiError extends Error {
 
 type Parameters = Record<string, string | number | undefined>;
 
-/** The API lies beside the page, whatever a proxy puts before both. */
+/** API paths are relative to the page, so they work under any proxy prefix. */
 export function apiAddress(path: string, parameters: Parameters = {}): string {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(parameters)) {
@@ -44,7 +44,7 @@ export function apiAddress(path: string, parameters: Parameters = {}): string {
   return `../${path}${query.size > 0 ? `?${query}` : ''}`;
 }
 
-/** Pages for operators lie at the root of the server. */
+/** The operator pages are at the root of the server. */
 export function rootAddress(path: string): string {
   return (document.documentElement.dataset.root ?? '../') + path;
 }
@@ -74,7 +74,7 @@ export async function ask(address: string, options: RequestInit = {}): Promise<R
   }
 }
 
-/** Sends a request once, and gives the response whatever its status. */
+/** Sends a request once, and returns the response regardless of its status. */
 export async function send(address: string, options: RequestInit = {}): Promise<Response> {
   try {
     return await fetch(address, { ...options, redirect: 'manual' });
@@ -100,7 +100,7 @@ export async function askJson<T>(path: string, parameters?: Parameters, signal?:
   return (await jsonResponse(path, parameters, signal)).json() as Promise<T>;
 }
 
-/** JSON that is read elsewhere. */
+/** The raw bytes of a JSON response, for parsing elsewhere. */
 export async function askBytes(path: string, parameters?: Parameters, signal?: AbortSignal): Promise<ArrayBuffer> {
   return (await jsonResponse(path, parameters, signal)).arrayBuffer();
 }

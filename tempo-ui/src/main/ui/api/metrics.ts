@@ -7,7 +7,7 @@ import { forServer } from './words';
 export interface Exemplar {
   labels?: Attribute[];
   timestampMs: string;
-  /** How long the span took in seconds, whatever the series counts. */
+  /** The span's duration in seconds, regardless of what the series measures. */
   value?: number;
 }
 
@@ -22,11 +22,11 @@ export interface Series {
 
 export interface MetricsAnswer {
   series?: Series[];
-  /** Why the answer is not complete, if it is not. */
+  /** The reason if the response is incomplete. */
   message?: string;
 }
 
-/** What the values of a metrics query are. */
+/** The unit of the values of a metrics query. */
 export type Unit = 'seconds' | 'nanoseconds' | 'per second' | 'count' | 'share';
 
 const ROUND = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];
@@ -41,8 +41,8 @@ async function askMetrics(route: 'query' | 'query_range', parameters: Record<str
 }
 
 /**
- * Series over exactly a range, in steps of a round length. The server rounds the start down and leaves out a step that is not over, so the partial
- * steps at both ends are asked for separately.
+ * Series over exactly a range, in steps of a round length. The server rounds the start down and omits an incomplete
+ * step, so the partial steps at both ends are requested separately.
  */
 export async function seriesOf(query: string, range: Range, signal?: AbortSignal, step = stepOf(range)): Promise<MetricsAnswer> {
   const q = await forServer(query, range);
@@ -59,7 +59,7 @@ export async function seriesOf(query: string, range: Range, signal?: AbortSignal
   return joined(await Promise.all([partial(range.start, first, first), whole(), partial(last, range.end, Math.min(range.end, last + step))]));
 }
 
-/** Joins answers for consecutive times. */
+/** Joins the responses for consecutive ranges. */
 function joined(answers: MetricsAnswer[]): MetricsAnswer {
   const all = new Map<string, Series>();
   for (const { labels, samples = [], exemplars = [] } of answers.flatMap(({ series }) => series ?? [])) {
@@ -76,7 +76,7 @@ export function occupied(series: Series[], range: Range, step = stepOf(range)): 
   return ends.length === 0 ? undefined : { start: Math.max(range.start, (Math.ceil(ends[0]! / step) - 1) * step), end: ends.at(-1)! };
 }
 
-/** Seconds of a step in the series of a range. */
+/** The step in seconds for the series of a range. */
 export function stepOf({ start, end }: Range): number {
   return ROUND.find((seconds) => seconds * MOST_STEPS >= end - start) ?? 7200;
 }
@@ -98,7 +98,7 @@ export function labelOf(series: { labels?: Attribute[] }, key: string): string |
 
 const KEYWORDS = ['kind', 'status', 'span:kind', 'span:status'];
 
-/** The value of a label as queries write it: those of some fields are keywords, though answers have them as strings. */
+/** A label value in TraceQL syntax: the values of some fields are keywords, though responses have them as strings. */
 export function labelLiteral({ key, value }: Attribute): string | undefined {
   return KEYWORDS.includes(key) ? textOf(value) : literalOf(value);
 }
@@ -106,7 +106,7 @@ export function labelLiteral({ key, value }: Attribute): string | undefined {
 export function unitOf(query: string): Unit {
   const [found, measure] = /\|\s*(?:rate\b|(?:avg|min|max|sum|quantile)_over_time\(\s*([\w:.]+))/.exec(query) ?? [];
   if (!found || /^\s*(\(|[\d.])/.test(query)) {
-    return 'count'; // or what arithmetic makes of it
+    return 'count'; // also after arithmetic on the count
   }
   if (!measure) {
     return 'per second';

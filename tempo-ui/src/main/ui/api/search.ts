@@ -27,10 +27,10 @@ export interface FoundTrace {
   rootTraceName?: string;
   startTimeUnixNano: string;
   durationMs?: number;
-  /** This and the cause are there with the hint `details=true`. */
+  /** This and the cause are present with the hint `details=true`. */
   durationNanos?: string;
   cause?: Cause;
-  /** Several if the query has groups; the attributes say of which, and what it computes of their spans. */
+  /** Several if the query has groups; the attributes hold each group's key and aggregates. */
   spanSets?: { spans?: FoundSpan[]; matched?: number; attributes?: Attribute[] }[];
   serviceStats?: Record<string, { spanCount?: number; errorCount?: number }>;
 }
@@ -48,7 +48,7 @@ export interface SearchRequest {
 
 let streams = true;
 
-/** Searches, and gives the answer as it grows; each time the whole of it. */
+/** Searches, and yields the complete result so far each time it grows. */
 export async function* search(request: SearchRequest, signal: AbortSignal): AsyncGenerator<SearchAnswer> {
   const { range, limit } = request;
   const query = await forServer(request.query, range);
@@ -61,21 +61,21 @@ export async function* search(request: SearchRequest, signal: AbortSignal): Asyn
         last.traces?.forEach((trace) => found.set(trace.traceID, trace));
         yield { traces: [...found.values()], metrics: last.metrics };
       }
-      yield last; // has all that count; others may have taken the place of some
+      yield last; // the final result; other traces may have replaced some earlier ones
       return;
     } catch (failure) {
-      // Streams over HTTP can be switched off, and a proxy may pass only the API.
+      // Streaming over HTTP can be disabled, and a proxy may forward only the API.
       if (!(failure instanceof ApiError) || ![0, 403, 404, 405, 415].includes(failure.status)) {
         throw failure;
       }
     }
   }
   const answer = await askJson<SearchAnswer>('api/search', { q: query, limit, ...range }, signal);
-  streams = false; // not while the whole server was away
+  streams = false; // only if the plain request worked, so the server was not just down
   yield answer;
 }
 
-/** Searches without intermediate answers. */
+/** Searches without intermediate results. */
 export async function tracesOf({ query, range, limit }: SearchRequest, signal: AbortSignal): Promise<FoundTrace[]> {
   return (await askJson<SearchAnswer>('api/search', { q: await forServer(query, range), limit, ...range }, signal)).traces ?? [];
 }

@@ -6,11 +6,11 @@ import { rangeOf, type Range } from '../state/range';
 import { currentView, type View } from '../state/url';
 import { ask } from './client';
 
-/** What an operator has set for the page. */
+/** The UI settings from the server's configuration. */
 export interface ServerSettings {
-  /** Fields of a span in braces, such as `{trace:id}`, are part of the address. */
+  /** Span fields in braces, such as `{trace:id}`, are substituted into the URL. */
   links: { title: string; url: string }[];
-  /** The longest times that queries may cover; 0 for any. */
+  /** The longest ranges that queries may cover; 0 for no limit. */
   limits: { searchSeconds: number; metricsSeconds: number };
   /** The file systems of the server's local folders. */
   disks?: { use: string; totalBytes: number; usableBytes: number }[];
@@ -19,7 +19,7 @@ export interface ServerSettings {
 const NONE: ServerSettings = { links: [], limits: { searchSeconds: 0, metricsSeconds: 0 } };
 const known = new Map<string, Promise<ServerSettings>>();
 
-/** The settings for the current tenant, asked for once. */
+/** The settings for the current tenant, requested once. */
 export function serverSettings(): Promise<ServerSettings> {
   const tenant = currentView().tenant ?? '';
   let settings = known.get(tenant);
@@ -27,7 +27,7 @@ export function serverSettings(): Promise<ServerSettings> {
     settings = ask('settings').then(
       async (response) => ({ ...NONE, ...((await response.json()) as Partial<ServerSettings>) }),
       () => {
-        known.delete(tenant); // the server may be there again later
+        known.delete(tenant); // the server may be reachable again later
         return NONE;
       },
     );
@@ -43,21 +43,21 @@ export function useLinks(): ServerSettings['links'] {
   return links;
 }
 
-/** What metrics queries can show of a time. */
+/** The part of a time range that metrics queries can cover. */
 export interface Measurable {
   range: Range;
-  /** The length of the range if it is only the newest part of the time, such as `24 h`. */
+  /** The length of the range if it was cut to its newest part, such as `24 h`. */
   only?: string;
 }
 
-/** Metrics queries may cover less time than searches: then it is the newest part. */
+/** Metrics queries may have a shorter maximum range than searches; the range is then cut to its newest part. */
 export async function measurable(range: Range): Promise<Measurable> {
   const { metricsSeconds: most } = (await serverSettings()).limits;
   const whole = most === 0 || range.end - range.start <= most;
   return whole ? { range } : { range: { start: range.end - most, end: range.end }, only: duration(most * 1e9) };
 }
 
-/** What metrics queries can show of the time of a view. Again counts how often somebody asked for it anew. */
+/** The part of a view's range that metrics queries can cover. `again` counts the user's refreshes. */
 export function useMeasurable(view: View, again: number): Partial<Measurable> {
   return useAnswer(() => measurable(rangeOf(view)), [view.since, view.start, view.end, view.tenant, again]).value ?? {};
 }

@@ -2,14 +2,14 @@ import { useAnswer } from '../state/answer';
 import { signedIn, useSignIn } from '../state/signIn';
 import { ask, errorOf, rootAddress, send } from './client';
 
-/** The token that the user has signed in with; empty if the server asks for none. */
+/** The token that the user has signed in with; empty if the server requires none. */
 export interface Session {
   name?: string;
   /** `*` stands for all. */
   tenants?: string[];
 }
 
-/** The cookie is for the whole server, under whatever path a proxy shows it. */
+/** The cookie is for the whole server, under any proxy prefix. */
 function address(): string {
   return `session?${new URLSearchParams({ root: new URL(rootAddress(''), location.href).pathname })}`;
 }
@@ -34,6 +34,6 @@ export async function signOut(): Promise<void> {
 
 export function useSession(): Session {
   const { count } = useSignIn();
-  // Without a tenant: the one in the address may not belong to the token.
+  // Sent without a tenant: the one in the URL may not belong to the token.
   return useAnswer(async (signal) => (await ask('session', { headers: { 'X-Scope-OrgID': '' }, signal })).json() as Promise<Session>, [count]).value ?? {};
 }

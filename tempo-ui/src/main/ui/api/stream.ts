@@ -4,8 +4,8 @@ const HEADER_BYTES = 5;
 const TRAILERS = 0x80;
 
 /**
- * Calls a streaming method with gRPC-Web and JSON, and gives each message as it comes. A frame is a byte of flags, the length in four bytes, and
- * JSON; the last one has the status as HTTP headers.
+ * Calls a streaming method with gRPC-Web and JSON, and yields each message as it arrives. A frame is a byte of flags,
+ * the length in four bytes, and JSON; the last one has the status as HTTP headers.
  */
 export async function* stream<T>(method: string, request: object, signal: AbortSignal): AsyncGenerator<T> {
   const response = await ask(apiAddress(`tempopb.StreamingQuerier/${method}`), {
@@ -49,7 +49,7 @@ async function* frames(body: ReadableStream<Uint8Array>): AsyncGenerator<{ flags
     parts.push(value);
     available += value.length;
     if (available < wanted) {
-      continue; // joined once it is whole: a large message comes in many parts
+      continue; // joined once complete: a large message arrives in many chunks
     }
     let bytes = joined(parts, available);
     while (bytes.length >= HEADER_BYTES) {

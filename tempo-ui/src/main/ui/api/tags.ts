@@ -15,7 +15,7 @@ const MOST_VALUES = 200;
 const SCOPES = ['resource', 'span', 'event', 'link', 'instrumentation'];
 const remembered = new Map<string, { until: number; answer: Promise<string[]> }>();
 
-/** Names of fields as TraceQL writes them, on spans that match what is typed so far. */
+/** Field names in TraceQL syntax, from spans that match the query typed so far. */
 export function fieldNames(query: string, range: Range): Promise<string[]> {
   return remember(`names ${query} ${minutes(range)}`, () => askFieldNames(query, range));
 }
@@ -26,7 +26,10 @@ export async function askFieldNames(query: string, range: Range): Promise<string
   return (scopes ?? []).flatMap(({ name, tags }) => (tags ?? []).map((tag) => (SCOPES.includes(name) ? fieldName(name, tag) : tag)));
 }
 
-/** Values of a field as TraceQL writes them, on spans that match. If there are too many, those with what is typed. */
+/**
+ * Values of a field in TraceQL syntax, from matching spans. If there are too many, only those that contain the typed
+ * text.
+ */
 export async function fieldValues(field: string, query: string, range: Range, typed = ''): Promise<string[]> {
   const values = await valuesOf(field, query, range);
   if (values.length < MOST_VALUES || !typed || !values[0]!.startsWith('"')) {
@@ -64,7 +67,7 @@ function remember(request: string, load: () => Promise<string[]>): Promise<strin
   if (known) {
     return known.answer;
   }
-  const answer = load().catch(() => []); // suggestions are a help: without them typing goes on
+  const answer = load().catch(() => []); // suggestions are optional: typing works without them
   remembered.set(key, { until: now + 30_000, answer });
   return answer;
 }

@@ -14,7 +14,7 @@ export interface Attribute {
   value?: Value;
 }
 
-/** A value as text for people; lists and maps as JSON. */
+/** A value as display text; lists and maps as JSON. */
 export function textOf(value: Value | undefined): string {
   if (value?.arrayValue || value?.kvlistValue) {
     return jsonOf(value);
@@ -28,7 +28,7 @@ export function textAt(attributes: Attribute[] | undefined, key: string): string
   return attribute && textOf(attribute.value);
 }
 
-/** A value as TraceQL writes it; undefined for lists and the like, which cannot be compared. */
+/** A value in TraceQL syntax; undefined for lists and the like, which cannot be compared. */
 export function literalOf(value: Value | undefined): string | undefined {
   if (value?.stringValue !== undefined) {
     return JSON.stringify(value.stringValue);
@@ -38,7 +38,7 @@ export function literalOf(value: Value | undefined): string | undefined {
 }
 
 /**
- * A pattern for texts that contain these words in this order, as TraceQL writes it.
+ * A regular expression in TraceQL syntax for texts that contain these words in this order.
  *
  * @param wholeNumbers whether a number at either end must not be part of a longer one
  */
@@ -48,7 +48,7 @@ export function containing(words: string, wholeNumbers = false): string {
   return JSON.stringify(`(?i)${before}${quoted}${after}`);
 }
 
-/** Written by hand, because a number of JavaScript cannot hold every 64-bit integer. */
+/** Serialized by hand, because a JavaScript number cannot hold every 64-bit integer. */
 function jsonOf(value: Value | undefined): string {
   if (value?.arrayValue) {
     return `[${(value.arrayValue.values ?? []).map(jsonOf).join(',')}]`;
@@ -61,7 +61,7 @@ function jsonOf(value: Value | undefined): string {
 
 const CONTROLS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/g;
 
-/** Text from a span with characters that would hide or turn others made visible. */
+/** Text from a span, with characters that would hide or reorder other text made visible. */
 export function visible(text: string): string {
   return text.replace(CONTROLS, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

@@ -16,12 +16,12 @@ function fieldsIn(range: Range): Promise<string[]> {
   return shared.names;
 }
 
-/** The query as the server understands it: words are replaced by conditions on the fields that exist in a range. */
+/** The query to send to the server: words are replaced by conditions on the fields that exist in a range. */
 export async function forServer(query: string, range: Range): Promise<string> {
   return wordsIn(query).length === 0 ? query : expandWords(query, await fieldsIn(range));
 }
 
-/** A warning if the words of a query are not looked for in all attributes. */
+/** A warning if the words of a query are not searched for in all attributes. */
 export async function limitOfWords(query: string, range: Range): Promise<string | undefined> {
   const fields = wordsIn(query).length === 0 ? 0 : (await fieldsIn(range)).length;
   return fields > MOST_FIELDS ? `Words are looked for in only ${MOST_FIELDS} of ${fields.toLocaleString('en')} attributes. Type key=value to search another one.` : undefined;

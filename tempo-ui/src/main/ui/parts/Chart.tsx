@@ -9,16 +9,16 @@ import { amount, axisTime, duration, roundTimes, ticks, time } from './format';
 import { useWidth } from './Parts';
 
 interface Props {
-  /** As `/api/metrics/query_range` answers. */
+  /** As returned by `/api/metrics/query_range`. */
   series: Series[];
   range: Range;
   unit: Unit;
-  /** What the chart shows, in a few words. */
+  /** A short description of the chart. */
   title: string;
-  /** Draws all in the colour of errors. */
+  /** Draws all series in the error colour. */
   bad?: boolean;
   height?: number;
-  /** What the legend shows for the whole range, by the name of a series. Without it, the legend shows the latest step. */
+  /** The legend's values for the whole range, by series name. If absent, the legend shows the latest step. */
   totals?: Record<string, string>;
   onZoom?(range: Range): void;
 }
@@ -42,8 +42,8 @@ const MOST_EXAMPLES = 24;
 const DRAGGED = 5;
 
 /**
- * Series over time. Dragging zooms, dots are example traces; a pointer or the arrow keys choose the time whose values the legend shows, and
- * whose example Enter opens.
+ * A time series chart. Dragging zooms, and dots are exemplars. The pointer or the arrow keys select a time: the legend
+ * shows its values, and Enter opens its exemplar.
  */
 export function Chart({ series, range, unit, title, bad = false, height = 190, totals, onZoom = zoom }: Props) {
   const { element, width } = useWidth<HTMLDivElement>();
@@ -52,7 +52,7 @@ export function Chart({ series, range, unit, title, bad = false, height = 190, t
   const [from, setFrom] = useState<number>();
   const at = useChosenTime();
   const lines = useMemo(() => series.map((one, i) => lineOf(one, i, range)).sort((a, b) => mean(b) - mean(a)), [series, range]);
-  // What the legend hides, the chart hides, too.
+  // Series hidden in the legend are hidden in the chart, too.
   const listed = all ? lines : lines.slice(0, MOST);
   const shown = only !== undefined && listed.some((line) => line.name === only) ? listed.filter((line) => line.name === only) : listed;
 
@@ -259,7 +259,7 @@ function zoom({ start, end }: Range): void {
   change({ since: undefined, start: String(start), end: String(Math.max(end, start + 1)) });
 }
 
-// All charts of a page show the same moment.
+// All charts of a page share one cursor time.
 const listeners = new Set<(at: number | undefined) => void>();
 
 function choose(at: number | undefined): void {
@@ -291,7 +291,7 @@ function lineOf(series: Series, index: number, range: Range): Line {
           : { class: 'own', style: service === undefined ? hueAt(index) : hue(service) },
     step: stepOf(range) * 1000,
     times: samples.map(({ timestampMs }) => Number(timestampMs)),
-    // A quantile of nothing is answered as zero.
+    // The server returns zero for the quantile of an empty step.
     values: samples.map(({ value }) => (quantile ? Number(value) || NaN : Number(value ?? 0))),
     exemplars: (series.exemplars ?? []).filter(({ timestampMs }) => Number(timestampMs) >= start),
   };
@@ -302,7 +302,7 @@ function mean({ values }: Line): number {
   return known.reduce((sum, value) => sum + value, 0) / Math.max(1, known.length);
 }
 
-/** Which sample a time belongs to: they stand at the ends of their steps. */
+/** The sample that a time belongs to; a sample's timestamp is the end of its step. */
 function indexAt({ times }: Line, at: number): number {
   const index = times.findIndex((t) => t >= at);
   return index < 0 ? times.length - 1 : index;
@@ -310,7 +310,7 @@ function indexAt({ times }: Line, at: number): number {
 
 type Place = (value: number) => number;
 
-/** The runs of samples without a gap; one is there where a step has no value. */
+/** The runs of samples without a gap; a step without a value is a gap. */
 function runs({ times, values, step }: Line): number[][] {
   const found: number[][] = [];
   values.forEach((value, i) => {
@@ -338,12 +338,12 @@ function areaOf(line: Line, x: Place, y: Place): string {
     .join('');
 }
 
-/** Levels of a duration are round in the unit that it is shown in. */
+/** Duration ticks are round numbers in the displayed unit. */
 function scaleOf(seconds: number): number {
   return [3600, 60, 1, 1e-3, 1e-6, 1e-9].find((unit) => seconds >= unit) ?? 1e-9;
 }
 
-/** So many of a list, from all over it. */
+/** A given number of items, sampled from the whole list. */
 function spread<T>(list: T[], most: number): T[] {
   const every = Math.max(1, Math.ceil(list.length / most));
   return list.filter((_, i) => i % every === 0);

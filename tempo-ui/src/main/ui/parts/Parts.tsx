@@ -7,7 +7,7 @@ import { retry } from '../state/retry';
 import { change, currentView } from '../state/url';
 import { hue } from './colour';
 
-/** As a `ref`, gives an element the focus when it appears. */
+/** As a `ref`, focuses an element when it is mounted. */
 export function focusFirst(element: HTMLElement | null): void {
   element?.focus();
 }
@@ -47,7 +47,7 @@ async function copyText(text: string): Promise<void> {
   if (navigator.clipboard) {
     return navigator.clipboard.writeText(text);
   }
-  // Browsers give the clipboard only to pages over TLS and from localhost.
+  // Browsers provide the clipboard API only to pages over TLS or from localhost.
   const field = document.createElement('textarea');
   field.value = text;
   document.body.append(field);
@@ -56,7 +56,7 @@ async function copyText(text: string): Promise<void> {
   field.remove();
 }
 
-/** What went wrong, and a way on where there is one. */
+/** An error message, with a way to recover if there is one. */
 export function Problem({ failure }: { failure: unknown }) {
   if (failure instanceof ApiError && failure.wantsTenant) {
     return <TenantForm />;
@@ -74,7 +74,7 @@ export function Problem({ failure }: { failure: unknown }) {
   );
 }
 
-/** Says that a page shows less than the time that was asked for. */
+/** A notice that the page covers less than the requested time range. */
 export function OnlyTheLast({ length }: { length: string | undefined }) {
   return length === undefined ? null : <p class="note">{`This shows the last ${length} of the time: metrics queries cover no more.`}</p>;
 }
@@ -96,7 +96,7 @@ function TenantForm() {
   );
 }
 
-/** The width of an element in pixels, also after it has changed. */
+/** The width of an element in pixels, updated on resize. */
 export function useWidth<T extends HTMLElement>() {
   const element = useRef<T>(null);
   const [width, setWidth] = useState(0);

@@ -35,7 +35,7 @@ export function Viewport({ label, width: wide, height: high, children }: Props) 
   const least = Math.min(1, width / wide, Math.max(LOWEST, innerHeight - ABOVE) / high);
   const height = Math.max(LOWEST, Math.ceil(high * least));
   const now = moved ?? { scale: least, x: (width - wide * least) / 2, y: (height - high * least) / 2 };
-  // The middle of the viewport stays on the picture.
+  // The centre of the viewport stays within the picture.
   const move = ({ scale, x, y }: Transform) =>
     setMoved({ scale, x: Math.min(width / 2, Math.max(width / 2 - wide * scale, x)), y: Math.min(height / 2, Math.max(height / 2 - high * scale, y)) });
   const zoom = (factor: number, x = width / 2, y = height / 2) => {
@@ -78,7 +78,7 @@ export function Viewport({ label, width: wide, height: high, children }: Props) 
         onPointerMove={(event) => {
           const start = drag.current;
           if (start && event.buttons === 1 && (start.dragged ||= Math.hypot(event.clientX - start.x, event.clientY - start.y) > DRAGGED)) {
-            // With the capture, the end of a drag is no click on a link.
+            // With pointer capture, the end of a drag does not click a link.
             event.currentTarget.setPointerCapture(event.pointerId);
             move({ ...start.from, x: start.from.x + event.clientX - start.x, y: start.from.y + event.clientY - start.y });
           }

@@ -17,7 +17,7 @@ function stored(): [string, number][] {
   try {
     return Object.entries(JSON.parse(sessionStorage.getItem(KEY) ?? '{}') as Record<string, number>);
   } catch {
-    return []; // storage is switched off
+    return []; // storage is disabled
   }
 }
 
@@ -33,7 +33,7 @@ export function hue(service: string): Colour {
         sessionStorage.setItem(KEY, JSON.stringify(Object.fromEntries(assigned)));
       }
     } catch {
-      // The colour holds until the page is loaded again.
+      // The colour is kept until the page is reloaded.
     }
   }
   return hueAt(index);

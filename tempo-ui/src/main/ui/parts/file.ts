@@ -1,4 +1,4 @@
-/** Offers a file to be saved. */
+/** Downloads a file. */
 export function saveFile(content: Blob, name: string): void {
   const link = document.createElement('a');
   link.href = URL.createObjectURL(content);

@@ -8,7 +8,7 @@ const UNITS: [string, number][] = [
   ['ns', 1],
 ];
 
-/** A length of time in three digits or a little more, such as `1.24 s` or `1 min 9 s`. */
+/** A duration in about three digits, such as `1.24 s` or `1 min 9 s`. */
 export function duration(nanos: number): string {
   if (nanos === 0) {
     return '0';
@@ -35,7 +35,7 @@ export function spanTime(nanos: bigint): string {
   return time(Number(nanos / 1_000_000n), true) + (currentSettings().nanos ? String(nanos % 1_000_000n).padStart(6, '0') : '');
 }
 
-/** A difference of times, such as `+1.24 s`. */
+/** A signed duration, such as `+1.24 s`. */
 export function signed(nanos: number): string {
   return `${nanos < 0 ? '−' : '+'}${duration(Math.abs(nanos))}`;
 }
@@ -45,7 +45,7 @@ function zone(): string | undefined {
   return zone === 'local' ? undefined : zone;
 }
 
-/** By how many milliseconds the preferred zone is ahead of UTC at a time. */
+/** The preferred time zone's offset from UTC at a time, in milliseconds. */
 export function zoneOffset(millis: number): number {
   const [, sign, hours = 0, minutes = 0] = /([+-])(\d+):(\d+)/.exec(dateText(new Date(millis), 'offset')) ?? [];
   return (sign === '-' ? -60_000 : 60_000) * (60 * Number(hours) + Number(minutes));
@@ -68,7 +68,7 @@ const DATES: Record<'clock' | 'exactClock' | 'day' | 'shortDay' | 'offset', [str
 
 const dateFormats = new Map<string, Intl.DateTimeFormat>();
 
-/** Formats are kept: to make one takes a hundred times as long as to use it. */
+/** Formats are cached: creating one takes a hundred times as long as using it. */
 function dateText(date: Date, name: keyof typeof DATES): string {
   const timeZone = zone();
   const key = `${name} ${timeZone}`;
@@ -89,7 +89,7 @@ export function time(millis: number, fraction = false): string {
   return day === dateText(new Date(), 'day') ? clock : `${day} ${clock}`;
 }
 
-/** A mark on an axis of time: the time of day, at midnight the date. */
+/** A tick label on a time axis: the time of day, or the date at midnight. */
 export function axisTime(millis: number): string {
   const date = new Date(millis);
   const clock = dateText(date, 'clock').replace(/:00$/, '');
@@ -100,12 +100,12 @@ export function count(number: number, one: string, many = `${one}s`): string {
   return `${number.toLocaleString('en')} ${number === 1 ? one : many}`;
 }
 
-/** A text of at most so many characters. The middle goes, because values often differ only at their ends. */
+/** Truncates a text to a maximum length. The middle is removed, because values often differ only at their ends. */
 export function shortened(text: string, most: number): string {
   return text.length > most ? `${text.slice(0, Math.ceil(most / 2) - 1)}…${text.slice(-Math.floor(most / 2))}` : text;
 }
 
-/** Round values between two, about so many. */
+/** Round tick values between two bounds; the count is approximate. */
 export function ticks(from: number, to: number, about: number): number[] {
   const rough = (to - from) / about;
   const power = 10 ** Math.floor(Math.log10(rough));
@@ -119,7 +119,7 @@ export function ticks(from: number, to: number, about: number): number[] {
 
 const SECONDS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200, 86400];
 
-/** Times between two, in unix milliseconds, about so many, that people call round. */
+/** Round tick times between two bounds, in unix milliseconds; the count is approximate. */
 export function roundTimes(from: number, to: number, about: number): number[] {
   const step = 1000 * (SECONDS.find((seconds) => seconds * 1000 * about >= to - from) ?? 86400);
   const shift = -zoneOffset(to);
@@ -147,7 +147,7 @@ export function amount(value: number, unit: Unit): string {
   return unit === 'per second' ? `${short}/s` : short;
 }
 
-/** How many of some spans failed, such as `12 · 3%`. */
+/** The number and share of failed spans, such as `12 · 3%`. */
 export function failedText(failed: number, all: number): string {
   return failed === 0 ? '0' : `${failed.toLocaleString('en')} · ${amount(failed / all, 'share')}`;
 }

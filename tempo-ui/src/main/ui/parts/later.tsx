@@ -5,7 +5,7 @@ import { Problem } from './Parts';
 
 const AHEAD_MILLIS = 1500;
 
-/** A view whose code is loaded when it is shown, or soon after the first one is there. */
+/** A lazy view: its code is loaded when it is shown, or soon after the first view has rendered. */
 export function later(load: () => Promise<FunctionComponent>): FunctionComponent {
   let View: FunctionComponent | undefined;
   const ready = async () => {

@@ -17,7 +17,10 @@ interface Props {
 
 const SERVICE = 'resource.service.name';
 
-/** What selects spans as fields to fill in. It edits the text, and is off where that is more than a list of conditions. */
+/**
+ * A form for the query's span filter. It edits the query text, and is disabled if the filter is more than a list of
+ * conditions.
+ */
 export function Builder({ query, range, onRun }: Props) {
   const [open, setOpen] = useState(false);
   const stages = stagesOf(query);

@@ -8,11 +8,11 @@ import { forgetQuery, queriesOf, savedQueries, saveQueries } from '../state/save
 
 const RECENT = 8;
 
-/** Saved and recent queries. They stay in the browser, and can be taken along as a file. */
+/** Saved and recent queries. They are stored in the browser, and can be exported as a file. */
 export function Library({ query, onRun }: { query: string; onRun(query: string): void }) {
   const menu = useRef<HTMLDetailsElement>(null);
   const [message, setMessage] = useState<{ text: string; failed?: boolean }>({ text: '' });
-  /** Draws the lists again, and says what was done; or why it could not be. */
+  /** Re-renders the lists, and shows a success or error message. */
   const changed = (text = '') => setMessage({ text });
   const failed = (reason: unknown) => setMessage({ text: (reason as Error).message, failed: true });
   const saved = savedQueries();
@@ -49,7 +49,7 @@ export function Library({ query, onRun }: { query: string; onRun(query: string):
     } catch (reason) {
       failed(reason);
     }
-    field.value = ''; // the same file may come again
+    field.value = ''; // allows choosing the same file again
   };
   return (
     <details
@@ -68,7 +68,7 @@ export function Library({ query, onRun }: { query: string; onRun(query: string):
         }
       }}
       onFocusOut={(event) => {
-        // The focus also leaves while a file is chosen, but then the element stays the active one.
+        // Focus is also lost while the file dialog is open, but then the element remains the active element.
         if (!menu.current!.contains(event.relatedTarget as Node | null) && !menu.current!.contains(document.activeElement)) {
           close();
         }

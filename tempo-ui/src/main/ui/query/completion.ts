@@ -5,13 +5,13 @@ import { placeAt, type Place, type Wanted } from './place';
 
 export interface Suggestion {
   text: string;
-  /** What is shown in place of it. */
+  /** The text displayed instead of it. */
   label?: string;
-  /** A word or two for people who do not know it. */
+  /** A short description. */
   about?: string;
 }
 
-/** What may stand at the cursor, and which part of the text it replaces. */
+/** The suggestions at the cursor, and the part of the text that they replace. */
 export interface Completion {
   from: number;
   to: number;
@@ -55,7 +55,7 @@ const KNOWN: Partial<Record<Wanted, Suggestion[]>> = {
 const DURATIONS = ['100ms', '500ms', '1s', '5s', '10s'];
 const USUAL = ['resource.service.name', 'name', 'status', 'duration', 'kind'];
 
-/** @param asked whether somebody wants to see what is possible, or is just typing */
+/** @param asked whether the user requested completion explicitly, rather than by typing */
 export async function complete(text: string, cursor: number, asked: boolean, range: Range): Promise<Completion> {
   const place = placeAt(text, cursor);
   const { from, to, wanted } = place;
@@ -71,7 +71,7 @@ export async function complete(text: string, cursor: number, asked: boolean, ran
   const typed = place.typed.replace(/^"/, '').toLowerCase();
   const options = KNOWN[wanted] ?? (await fromServer(place, typed, range)).map((text) => ({ text }));
   const fitting = options.filter((option) => option.text.toLowerCase().includes(typed) && option.text !== text.slice(from, to));
-  // What begins as typed comes first, the rest keeps its order.
+  // Prefix matches come first; the rest keep their order.
   const rank = (option: Suggestion) => (option.text.toLowerCase().replace(/^"|^(resource|span)\./, '').startsWith(typed) ? 0 : 1);
   const space = text[to] === ' ' ? '' : ' ';
   return {

@@ -1,7 +1,7 @@
 import { stagesOf, written } from './stages';
 import { COMPARISONS, wordsOf, type Token } from './tokens';
 
-/** A comparison, each part as TraceQL writes it. Words and an expression in parentheses have only a value. */
+/** A comparison, each part in TraceQL syntax. Words and an expression in parentheses have only a value. */
 export interface Condition {
   field: string;
   operator: string;
@@ -55,7 +55,7 @@ function isValue(token: Token): boolean {
   return ['string', 'number', 'keyword'].includes(token.kind);
 }
 
-/** A condition as TraceQL writes it. */
+/** A condition in TraceQL syntax. */
 export function conditionText({ field, operator, value }: Condition): string {
   return field ? `${field} ${operator} ${value}` : value;
 }
@@ -64,18 +64,18 @@ export function queryOf(conditions: Condition[]): string {
   return conditions.length === 0 ? '' : `{ ${conditions.map(conditionText).join(' && ')} }`;
 }
 
-/** The conditions of what selects the spans of a query, whatever is done with them; undefined if it is more than one `{ a && b }`. */
+/** The conditions of a query's span filter, ignoring later stages; undefined if it is more than one `{ a && b }`. */
 export function filterOf(query: string): Condition[] | undefined {
   return conditionsOf(stagesOf(query).spans);
 }
 
-/** Whether a query is about whole traces: it has no wish for certain spans in them. */
+/** Whether a query is about whole traces, rather than specific spans in them. */
 export function wantsTraces(query: string): boolean {
   const { spans, columns } = stagesOf(query);
   return columns.length === 0 && (conditionsOf(spans)?.every(({ field }) => /^(trace:|traceDuration$|root)/.test(field)) ?? false);
 }
 
-/** A query that finds only what also fulfils some conditions. */
+/** Narrows a query with additional conditions. */
 export function narrowed(query: string, ...added: Condition[]): string {
   const stages = stagesOf(query);
   const conditions = conditionsOf(stages.spans);
@@ -84,7 +84,7 @@ export function narrowed(query: string, ...added: Condition[]): string {
   return written({ ...stages, spans });
 }
 
-/** The id if the text is one of a trace, as logs and headers have it. */
+/** The trace id, if the text is one in a form used by logs and headers. */
 export function traceIdIn(typed: string): string | undefined {
   const text = typed.trim().replace(/^"|"$/g, '');
   const parent = /^[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}$/i.exec(text)?.[1];

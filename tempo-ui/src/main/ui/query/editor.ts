@@ -19,14 +19,14 @@ export interface Settings {
   complete(text: string, cursor: number, asked: boolean): Promise<Completion>;
   onChange(text: string): void;
   onRun(text: string): void;
-  /** May take text that would replace the whole query. */
+  /** May intercept pasted text that would replace the whole query. */
   onPaste(text: string): boolean;
 }
 
-/** A field for TraceQL. Its styles are in its own shadow root, where the page's policy for content allows them. */
+/** A TraceQL editor. Its styles are in its own shadow root, where the Content Security Policy allows them. */
 export interface Editor {
   text: string;
-  /** Underlines a mistake, and says how many pixels from the left it begins. */
+  /** Underlines an error, and reports its offset from the left in pixels. */
   underline(part: Part | undefined): number;
   close(): void;
 }
@@ -82,7 +82,8 @@ export function openEditor(host: HTMLElement, text: string, selection: Part | un
               setTimeout(() => startCompletion(view));
             }
           },
-          // Where typing replaces a selection, Chromium keeps its colour in an inline style, which the page's policy forbids.
+          // When typing replaces a selection, Chromium keeps its colour in an inline style, which the Content Security
+          // Policy forbids.
           beforeinput: (event, view) => {
             if (event.inputType === 'insertText' && !view.state.selection.main.empty) {
               view.dispatch(view.state.replaceSelection(''));
@@ -96,7 +97,7 @@ export function openEditor(host: HTMLElement, text: string, selection: Part | un
       ],
     }),
   });
-  // Letters typed here are no commands of the page.
+  // Keys typed here must not trigger the page's shortcuts.
   host.onkeydown = (event) => event.stopPropagation();
   if (selection) {
     view.focus();
@@ -127,7 +128,7 @@ function acceptChosen(view: EditorView): boolean {
   return (selectedCompletionIndex(view.state) ?? -1) >= 0 && acceptCompletion(view);
 }
 
-/** Takes the chosen suggestion, or the first. Without any, the key leaves the field. */
+/** Accepts the selected suggestion, or the first. Without suggestions, the key moves the focus out of the field. */
 function acceptFirst(view: EditorView): boolean {
   return completionStatus(view.state) === 'active' && (acceptChosen(view) || (moveCompletionSelection(true)(view) && acceptCompletion(view)));
 }
@@ -150,7 +151,7 @@ function paint(state: EditorState): DecorationSet {
 
 const setMistake = StateEffect.define<Part | undefined>();
 
-/** It goes when the text is changed. */
+/** Removed when the text changes. */
 const mistake = StateField.define<DecorationSet>({
   create: () => Decoration.none,
   update(marks, change) {
@@ -164,7 +165,7 @@ const mistake = StateField.define<DecorationSet>({
   provide: (field) => EditorView.decorations.from(field),
 });
 
-/** Colours come from the page, whose variables reach in here. */
+/** Colours come from the page, whose CSS variables are inherited here. */
 const look = EditorView.theme({
   '&': { color: 'var(--text)' },
   '&.cm-focused': { outline: 'none' },

@@ -8,7 +8,7 @@ import { measures } from './stages';
 import { mended } from './typed';
 import { withoutWords } from './words';
 
-/** A part of a text, and what the server says about it. */
+/** A range of the text, and the server's error message for it. */
 export interface Mistake {
   from: number;
   to: number;
@@ -18,8 +18,8 @@ export interface Mistake {
 const PAUSE_MILLIS = 700;
 
 /**
- * What is wrong with a text: at once if the server has refused to run it, else when nobody types. Until it is run, an unfinished query is no
- * mistake. While the server is asked about a refused one, the answer is "unknown".
+ * The error in a query: reported at once if the server has refused to run it, else when typing pauses. An unfinished
+ * query is not an error until it is run. While a refused query is being checked on the server, the result is "unknown".
  */
 export function useMistake(text: string, refused: boolean): Mistake | undefined | 'unknown' {
   const [checked, setChecked] = useState<{ text: string; mistake?: Mistake }>({ text: '' });
@@ -63,12 +63,15 @@ export function useCorrection(query: string, range: () => Range): string | undef
   return running ? undefined : value;
 }
 
-/** Asks whether the server understands a query. For so old a time it reads no data. */
+/** Validates a query on the server. The range is so old that no data is read. */
 function check(query: string, signal: AbortSignal): Promise<unknown> {
   return askJson(measures(query) ? 'api/metrics/query' : 'api/search', { q: withoutWords(query), start: 1, end: 2 }, signal);
 }
 
-/** Characters of a text from line, column and length in code points. At the end of the text, it is what is before. */
+/**
+ * The character range for a line, column and length in code points. At the end of the text, the range starts at the
+ * last non-blank character.
+ */
 export function partAt(text: string, { line, column, length }: Place): { from: number; to: number } {
   const start = text.split('\n').slice(0, line - 1).join('\n').length + (line > 1 ? 1 : 0);
   const points = [...text.slice(start)];

@@ -1,6 +1,6 @@
 import { COMPARISONS, wordsOf, type Token } from './tokens';
 
-/** What may stand at the cursor: a field, what it is compared with, and so on. */
+/** The kind of token expected at the cursor: a field, a value to compare it with, and so on. */
 export type Wanted = 'query' | 'words' | 'field' | 'comparison' | 'value' | 'more conditions' | 'stage' | 'more stages' | 'hint' | 'nothing';
 
 export interface Place {
@@ -8,9 +8,9 @@ export interface Place {
   /** The part of the text that a suggestion replaces. */
   from: number;
   to: number;
-  /** What is typed of it up to the cursor. */
+  /** The typed part of it, up to the cursor. */
   typed: string;
-  /** For a value: what it belongs to. */
+  /** For a value: the field that it belongs to. */
   field: string;
   /** A filter of the other conditions of the same braces; empty if there are none, or not all of them must hold. */
   others: string;
@@ -48,7 +48,7 @@ function outside(before: Token[], last: Token | undefined, typing: boolean): Wan
   if (last?.text === '|') {
     return 'stage';
   }
-  // In parentheses are fields, and after "with" hints.
+  // Parentheses contain fields, or hints after "with".
   let depth = 0;
   const open = before.findLastIndex(({ text }) => text === ')' ? (depth++, false) : text === '(' && depth-- === 0);
   const called = before[open - 1];

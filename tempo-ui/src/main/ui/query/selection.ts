@@ -1,7 +1,7 @@
 import { conditionsOf, narrowed, queryOf, type Condition } from './conditions';
 import { stagesOf, written } from './stages';
 
-/** Spans or traces that start in a part of the time and take about as long as each other. */
+/** Spans or traces in a range of start times and a range of durations. */
 export interface Selection {
   /** Unix milliseconds. */
   from: number;
@@ -11,7 +11,7 @@ export interface Selection {
   upTo?: number;
 }
 
-/** What limits a duration, as conditions. */
+/** The duration bounds as conditions. */
 export function durationConditions(field: string, { over, upTo }: Selection): Condition[] {
   return [
     ...(over === undefined ? [] : [{ field, operator: '>', value: durationLiteral(over) }]),
@@ -19,7 +19,7 @@ export function durationConditions(field: string, { over, upTo }: Selection): Co
   ];
 }
 
-/** A query that finds only what is in a selection. Wider limits of the same field go. */
+/** Narrows a query to a selection. Wider bounds on the same field are removed. */
 export function zoomed(query: string, field: string, selection: Selection): string {
   const added = durationConditions(field, selection);
   const stages = stagesOf(query);
@@ -38,7 +38,7 @@ const UNITS: [string, number][] = [
   ['ns', 1],
 ];
 
-/** Nanoseconds as TraceQL writes them. They are not rounded, so that a query finds what a selection counted. */
+/** Nanoseconds in TraceQL syntax. They are not rounded, so the query finds the spans that the selection counted. */
 export function durationLiteral(nanos: number): string {
   const [unit, size] = UNITS.find(([, nanosOfUnit]) => nanos >= nanosOfUnit) ?? UNITS.at(-1)!;
   return `${Math.round(nanos) / size}${unit}`;

@@ -1,14 +1,14 @@
 import { wordsOf, type Token } from './tokens';
 
-/** A query in the order in which it is written; each part may be empty. */
+/** The stages of a query in written order; each may be empty. */
 export interface Stages {
-  /** What selects spans. */
+  /** The span filter. */
   spans: string;
   /** Fields of a `select` after it. */
   columns: string[];
-  /** What computes series of them, with its pipe. */
+  /** The metrics stage, with its pipe. */
   measure: string;
-  /** What begins with `with`. */
+  /** The `with` clause. */
   hints: string;
 }
 
@@ -31,7 +31,7 @@ export function stagesOf(query: string): Stages {
   };
 }
 
-/** The query that has these parts. */
+/** Joins the stages into a query. */
 export function written({ spans, columns, measure, hints }: Stages): string {
   const rest = [columns.length > 0 ? `| select(${columns.join(', ')})` : '', measure, hints].filter(Boolean);
   return rest.length > 0 ? [spans || '{ }', ...rest].join(' ') : spans;
@@ -42,7 +42,7 @@ export function measures(query: string): boolean {
   return measureAt(wordsOf(query)) >= 0;
 }
 
-/** Whether it computes them from other series, and so has no spans of its own. */
+/** Whether it computes series from other series, and so has no spans of its own. */
 export function calculates(query: string): boolean {
   const tokens = wordsOf(query);
   const open = (part: Token[]) => part.filter(({ text }) => text === '(').length - part.filter(({ text }) => text === ')').length;

@@ -1,4 +1,4 @@
-/** What a piece of a query is, for colours, completion and the builder. The server alone decides whether a query is right. */
+/** The kind of a token, for highlighting, completion and the builder. Only the server validates queries. */
 export type Kind = 'blank' | 'string' | 'number' | 'operator' | 'brace' | 'word' | 'keyword' | 'other';
 
 export interface Token {
@@ -37,7 +37,7 @@ export function tokenize(query: string): Token[] {
   return tokens;
 }
 
-/** The tokens of a query without the blanks between them. */
+/** The tokens of a query, without white space. */
 export function wordsOf(query: string): Token[] {
   return tokenize(query).filter(({ kind }) => kind !== 'blank');
 }

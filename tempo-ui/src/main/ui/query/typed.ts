@@ -30,7 +30,7 @@ export function scoped(field: string, names: string[]): string | undefined {
   return found[1]?.startsWith('resource.') ? fieldName('', field) : (found[0] ?? SHORT_NAMES.get(field));
 }
 
-/** A comparison in TraceQL, from parts as people type them: without scope, quotes or unit. */
+/** A TraceQL comparison from parts as users type them: without scope, quotes or unit. */
 export function conditionOf(field: string, operator: string, value: string, names: string[]): Condition {
   const known = scoped(field, names) ?? fieldName('', field);
   return { field: known, operator: operator === '==' ? '=' : operator, value: literalFor(known, operator, value) };
@@ -56,7 +56,10 @@ export function isPlain(typed: string): boolean {
   return /^\s*[^\s{(]/.test(typed);
 }
 
-/** The query for what a user typed. `key=value` is a condition if the key is a field, and otherwise words, like the rest. */
+/**
+ * Converts user input to a query. `key=value` is a condition if the key is a field; otherwise it is searched as words,
+ * like the rest.
+ */
 export function understood(typed: string, names: string[] = []): string {
   const text = typed.trim();
   if (!isPlain(text)) {
@@ -87,7 +90,9 @@ export function understood(typed: string, names: string[] = []): string {
   return queryOf(conditions);
 }
 
-/** A query with the usual slips corrected: a missing scope, quote or unit, and `==`. The same text if it has none. */
+/**
+ * Corrects common mistakes in a query: a missing scope, quote or unit, and `==`. Returns the same text if it has none.
+ */
 export function mended(query: string, names: string[]): string {
   const { spans } = stagesOf(query);
   const corrected = spans.replace(COMPARISON, (all, field?: string, operator = '', value = '') => {
@@ -103,7 +108,7 @@ export function mended(query: string, names: string[]): string {
   return query.replace(spans, () => corrected);
 }
 
-/** Conditions that a user may have meant by one that finds nothing: the other type, or a part of the text. */
+/** Alternatives for a condition that finds nothing: the other type, or a substring match. */
 export function variantsOf({ field, operator, value }: Condition): Condition[] {
   const text = plain(value);
   const quoted = text !== value;

@@ -3,13 +3,13 @@ import { useEffect, useState } from 'preact/hooks';
 import { useRetries } from './retry';
 
 export interface Answer<T> {
-  /** The last answer; it stays while the next one is on its way. */
+  /** The last result; kept while the next one is loading. */
   value?: T;
   failure?: unknown;
   running: boolean;
 }
 
-/** Asks when the view appears, and again whenever one of the causes changes. */
+/** Sends the request on mount, and again whenever one of `causes` changes. */
 export function useAnswer<T>(ask: (signal: AbortSignal) => Promise<T>, causes: unknown[]): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T>>({ running: true });
   const retries = useRetries(answer.failure);

@@ -2,12 +2,12 @@ import { useEffect, useState } from 'preact/hooks';
 
 const listeners = new Set<(message: string) => void>();
 
-/** Reports why an answer of the server is incomplete or inexact. */
+/** Reports why a server response is incomplete or approximate. */
 export function reportPartial(message: string): void {
   listeners.forEach((reported) => reported(message));
 }
 
-/** The first such message since one of the causes changed; empty if there was none. */
+/** The first such message since one of `causes` changed; empty if there was none. */
 export function usePartial(causes: unknown[]): string {
   const [first, setFirst] = useState('');
   useEffect(() => {

@@ -10,7 +10,7 @@ export const DEFAULT_SINCE = '1h';
 
 const SECONDS: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86400 };
 
-/** The range of a view, which is either the time up to now, or fixed. */
+/** The range of a view: either relative to now, or absolute. */
 export function rangeOf(view: View, now = Date.now()): Range {
   const start = Number(view.start);
   const end = Number(view.end);
@@ -22,7 +22,7 @@ export function rangeOf(view: View, now = Date.now()): Range {
   return { start: until - seconds, end: until };
 }
 
-/** Seconds of a length such as `15m`. */
+/** Parses a duration such as `15m` into seconds. */
 export function secondsOf(length: string): number | undefined {
   const [, count, unit] = /^(\d+)([smhd])$/.exec(length) ?? [];
   return count && unit ? Number(count) * SECONDS[unit]! : undefined;

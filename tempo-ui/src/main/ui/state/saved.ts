@@ -7,12 +7,12 @@ export interface SavedQuery {
 
 const saved = storedList('saved', isSaved);
 
-/** Queries that somebody gave a name, in the order of names. */
+/** The saved queries, sorted by name. */
 export function savedQueries(): SavedQuery[] {
   return saved.all().sort((a, b) => a.name.localeCompare(b.name));
 }
 
-/** Saves some; each in place of one with the same name. If the browser cannot store them, nothing changes. */
+/** Saves queries, replacing those with the same name. If the browser cannot store them, nothing changes. */
 export function saveQueries(...added: SavedQuery[]): void {
   if (!saved.set([...new Map([...saved.all(), ...added].map((one) => [one.name, one])).values()])) {
     throw new Error('The browser stores no more queries: its storage for this page is full or switched off.');
@@ -23,7 +23,7 @@ export function forgetQuery(name: string): void {
   saved.set(saved.all().filter((one) => one.name !== name));
 }
 
-/** Bytes. Browsers store no more for a page. */
+/** Bytes; the browsers' storage quota for a page. */
 const LARGEST_FILE = 5_000_000;
 
 /** Reads {@link savedQueries} from a file; fails if it holds something else. */

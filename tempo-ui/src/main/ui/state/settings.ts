@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 
-/** What a person prefers, whatever the view; it stays in the browser. */
+/** User preferences for all views, stored in the browser. */
 export interface Settings {
   theme: 'system' | 'light' | 'dark';
   /** `local`, `utc`, or a name such as `Europe/Berlin`. */
@@ -21,7 +21,7 @@ function load(): Settings {
   try {
     return { ...DEFAULTS, ...JSON.parse(localStorage.getItem(KEY) ?? '{}') };
   } catch {
-    return DEFAULTS; // storage is switched off, or holds something else
+    return DEFAULTS; // storage is disabled, or its content is invalid
   }
 }
 
@@ -34,7 +34,7 @@ export function prefer(changes: Partial<Settings>): void {
   try {
     localStorage.setItem(KEY, JSON.stringify(settings));
   } catch {
-    // It holds until the page is closed.
+    // The setting is kept until the page is closed.
   }
   applyTheme();
   listeners.forEach((changed) => changed());

@@ -1,8 +1,8 @@
 import { currentView } from './url';
 
 /**
- * A list in the browser's storage. Each tenant has its own: another's data has other names. `set` says whether the list was stored: storage may
- * be full, or switched off.
+ * A list in the browser's storage, kept per tenant because each tenant's data has different names. `set` returns
+ * whether the list was stored: storage may be full or disabled.
  */
 export function storedList<T>(name: string, isRight: (value: unknown) => value is T): { all(): T[]; set(list: T[]): boolean } {
   const key = () => `tempo-${name}-${currentView().tenant ?? ''}`;
@@ -12,7 +12,7 @@ export function storedList<T>(name: string, isRight: (value: unknown) => value i
         const stored: unknown = JSON.parse(localStorage.getItem(key()) ?? '[]');
         return Array.isArray(stored) ? stored.filter(isRight) : [];
       } catch {
-        return []; // storage is switched off, or holds something else
+        return []; // storage is disabled, or its content is invalid
       }
     },
     set(list) {

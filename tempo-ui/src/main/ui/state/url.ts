@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 
-/** What the page shows: the parameters of its address. */
+/** The state of the page: the parameters of its URL. */
 export type View = Readonly<Record<string, string | undefined>>;
 
 const listeners = new Set<() => void>();
@@ -9,7 +9,7 @@ export function currentView(): View {
   return Object.fromEntries(new URLSearchParams(location.search));
 }
 
-/** An address of a view. Parameters without a value are left out; the tenant stays. */
+/** The URL of a view. Parameters without a value are omitted; the tenant is kept. */
 export function linkTo(view: View): string {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries({ tenant: currentView().tenant, ...view })) {
@@ -20,7 +20,7 @@ export function linkTo(view: View): string {
   return `?${query}`;
 }
 
-/** Shows a view. In place of the current one, the button "back" leads to the one before. */
+/** Navigates to a view. With `inPlace` it replaces the current history entry, so Back leads to the one before. */
 export function show(view: View, inPlace = false): void {
   const address = linkTo(view);
   if (inPlace) {
@@ -46,7 +46,7 @@ export function useView(): View {
   return view;
 }
 
-/** Links between views do not load the page again. */
+/** Links between views do not reload the page. */
 export function followLinks(): void {
   addEventListener('popstate', () => listeners.forEach((changed) => changed()));
   document.addEventListener('click', (event) => {

@@ -9,7 +9,7 @@ import { detailsIn, outlineOf, resourceSpansIn, traceIdsIn, type Details, type O
 import { attributeNames, groupsOf, type Group } from './statistics';
 import { treeOf } from './tree';
 
-/** An event and the place of its span. */
+/** An event and the position of its span. */
 export interface EventOfSpan extends SpanEvent {
   place: number;
   /** Nanoseconds from the start of the trace. */
@@ -18,13 +18,13 @@ export interface EventOfSpan extends SpanEvent {
 
 const UTF8 = new TextDecoder();
 
-/** Computes all that takes long in large traces. It holds one trace, and runs in the page or in a worker. */
+/** Runs the computations that are slow for large traces. It holds one trace, and runs in the page or in a worker. */
 export class Analysis {
   private trace!: Trace;
   private texts: string[] = [];
   private readonly details = new Map<string, Details>();
 
-  /** Takes the outline of a trace, as the server sends it in protobuf. */
+  /** Loads the outline of a trace, as the server sends it in protobuf. */
   open(outline: Uint8Array): Trace {
     return this.begin(readOutline(outline));
   }
@@ -36,9 +36,9 @@ export class Analysis {
   }
 
   /**
-   * Takes the text of a file: OTLP as JSON, one message, or one in each line, among which may be warnings of the conversion.
+   * Loads the text of a file: OTLP/JSON, as one message or one per line; lines may also hold conversion warnings.
    *
-   * @param id which of its traces; the first if it is empty
+   * @param id the trace to load; the first if empty
    */
   openFile(text: string, id: string): { trace: Trace; ids: string[] } {
     const messages = messagesIn(text);
@@ -52,7 +52,7 @@ export class Analysis {
     return { trace: this.begin({ ...outlineOf(whole, id || ids[0]!), message: message && `In this file, ${message}.` }), ids };
   }
 
-  /** As the spans would lie if all clocks were the same, and how far they were moved for that. */
+  /** The trace corrected for clock skew, and how far spans were shifted. */
   aligned(): { trace: Trace; moves: Move[] } {
     return aligned(this.trace);
   }
@@ -62,7 +62,7 @@ export class Analysis {
     return compared(this.trace, other);
   }
 
-  /** Takes spans with all that they have, as the server sends them. */
+  /** Adds complete spans, as the server sends them. */
   add(trace: ArrayBuffer): void {
     this.addDetails(JSON.parse(UTF8.decode(trace)) as OtlpTrace);
   }
@@ -78,7 +78,9 @@ export class Analysis {
     return this.details.get(`${idOf(this.trace, place)} ${this.trace.kind[place]}`);
   }
 
-  /** The places of the spans with a text in their service, name or id; also in their values as far as these have been added. */
+  /**
+   * The positions of the spans with a text in their service, name or id, or in their values if these have been added.
+   */
   find(text: string): Int32Array {
     const wanted = text.trim().toLowerCase();
     const { count, service, name } = this.trace;
@@ -95,7 +97,7 @@ export class Analysis {
     return found.slice(0, matches);
   }
 
-  /** The places of the spans in an outline, which the server filtered. */
+  /** The positions of the spans in an outline that the server has filtered. */
   placesOf(outline: Uint8Array): Int32Array {
     const { spans } = readOutline(outline);
     const { ids, kind, count } = this.trace;
@@ -123,12 +125,12 @@ export class Analysis {
     return groupsOf(this.trace, by, (place) => this.detailsOf(place));
   }
 
-  /** What spans can be grouped by, as far as they have been added. */
+  /** The fields to group by, from the spans added so far. */
   attributeNames(): string[] {
     return attributeNames(this.details.values());
   }
 
-  /** By time, as far as spans have been added. */
+  /** Sorted by time, from the spans added so far. */
   events(): EventOfSpan[] {
     const events: EventOfSpan[] = [];
     for (let place = 0; place < this.trace.count; place++) {
@@ -142,7 +144,7 @@ export class Analysis {
 
 const texts = new WeakMap<Details, string>();
 
-/** All text of a span that people look for, in lower case. */
+/** The searchable text of a span, in lower case. */
 function textIn(details: Details | undefined): string {
   if (!details) {
     return '';

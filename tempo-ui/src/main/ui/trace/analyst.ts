@@ -2,7 +2,7 @@ import { Analysis } from './analysis';
 
 type Method = keyof Analysis;
 
-/** Somebody who does the work of an {@link Analysis}, here or elsewhere. */
+/** The asynchronous interface of an {@link Analysis}, in the page or in a worker. */
 export type Analyst = {
   [M in Method]: (...parameters: Parameters<Analysis[M]>) => Promise<ReturnType<Analysis[M]>>;
 };
@@ -21,13 +21,13 @@ export interface Reply {
 
 type Caller = (method: Method, parameters: unknown[]) => Promise<unknown>;
 
-/** Bytes. Less is read before a worker has started. */
+/** Bytes. Smaller input is parsed in less time than a worker takes to start. */
 export const WORTH_A_WORKER = 1 << 17;
 
 /**
  * Starts the analysis of one trace.
  *
- * @param isLarge whether it takes place in a worker, so that the page never waits for it
+ * @param isLarge whether to run it in a worker, so that it never blocks the page
  * @param signal ends it
  */
 export function analyst(isLarge: boolean, signal: AbortSignal): Analyst {
@@ -46,7 +46,7 @@ export function run(analysis: Analysis, method: Method, parameters: unknown[]): 
 }
 
 function inWorker(signal: AbortSignal): Caller {
-  signal.throwIfAborted(); // nobody would end the worker
+  signal.throwIfAborted(); // the worker would never be terminated
   const worker = new Worker(script(), { type: 'module' });
   const waiting = new Map<number, { resolve(result: unknown): void; reject(failure: Error): void }>();
   signal.addEventListener('abort', () => worker.terminate());
@@ -64,7 +64,7 @@ function inWorker(signal: AbortSignal): Caller {
   return (method, parameters) =>
     new Promise((resolve, reject) => {
       waiting.set(++calls, { resolve, reject });
-      // Bytes are handed over: nobody here reads them again.
+      // Buffers are transferred: the page does not read them again.
       const bytes = parameters.flatMap((one) => (one instanceof ArrayBuffer ? one : one instanceof Uint8Array ? one.buffer : []));
       worker.postMessage({ id: calls, method, parameters } satisfies Call, bytes);
     });
@@ -76,7 +76,7 @@ interface TrustedTypes {
 
 let policy: ReturnType<TrustedTypes['createPolicy']> | undefined;
 
-/** The address of the worker's script. Browsers that know trusted types start no other. */
+/** The URL of the worker's script. Browsers that support Trusted Types start no other script. */
 function script(): string {
   const address = document.documentElement.dataset.worker!;
   const types = (globalThis as { trustedTypes?: TrustedTypes }).trustedTypes;

@@ -4,9 +4,9 @@ import { usageOf } from './genAi';
 import { ERROR, nameOf, type Trace } from './model';
 import type { Details } from './otlp';
 
-/** What a row of the waterfall shows besides the outline. */
+/** The data that a waterfall row shows in addition to the outline. */
 export interface Annotation {
-  /** The status code, address, statement or model; empty if the name says it all. */
+  /** The status code, address, statement or model; empty if it adds nothing to the name. */
   about: string;
   /** The message of a failed span; empty if it has none. */
   failure: string;
@@ -25,7 +25,7 @@ export interface ModelCalls {
 }
 
 export interface Annotations {
-  /** By place. */
+  /** By span position. */
   spans: (Annotation | undefined)[];
   genAi: ModelCalls;
 }
@@ -36,7 +36,8 @@ const MOST_EVENTS = 50;
 export function annotationsOf(trace: Trace, detailsOf: (place: number) => Details | undefined): Annotations {
   const spans = new Array<Annotation | undefined>(trace.count);
   const genAi: ModelCalls = { calls: 0, tools: 0, input: 0, output: 0, models: [] };
-  // An agent's span may repeat the tokens of the calls below it. Going backwards, the last counted place tells whether there are such calls.
+  // An agent's span may repeat the tokens of the calls below it. Going backwards, the last counted position shows
+  // whether there are such calls.
   let counted = Infinity;
   for (let place = trace.count - 1; place >= 0; place--) {
     const details = detailsOf(place);

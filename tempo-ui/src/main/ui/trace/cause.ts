@@ -7,8 +7,8 @@ import type { Details } from './otlp';
 export const FAILURE_FIELDS = ['event.exception.type', 'event.exception.message', 'statusMessage', 'span.error.type', 'span.http.response.status_code', 'span.http.status_code'];
 
 /**
- * The place of the deepest failed span; of equally deep ones the earliest, then the one with the lowest id. -1 without errors. The server has the
- * same rule and the same text in `Cause.java`.
+ * The position of the deepest failed span; ties go to the earliest, then to the lowest id. -1 without errors. The
+ * server has the same rule and the same text in `Cause.java`.
  */
 export function causeIn(trace: Trace, errors: Int32Array): number {
   const { depth, from } = trace;
@@ -16,7 +16,7 @@ export function causeIn(trace: Trace, errors: Int32Array): number {
   return errors.reduce((best, place) => (best < 0 || before(place, best) ? place : best), -1);
 }
 
-/** What a failed span says about its failure. The keys are those of {@link FAILURE_FIELDS} without their scopes. */
+/** The failure description of a failed span. The keys are those of {@link FAILURE_FIELDS} without their scopes. */
 export function failureOf(valueOf: (key: string) => string | undefined): Pick<Cause, 'exceptionType' | 'message'> {
   const first = (...keys: string[]) => keys.map(valueOf).find((value) => value?.trim());
   const [exceptionType, message] = [first('exception.type'), first('exception.message', 'statusMessage')];

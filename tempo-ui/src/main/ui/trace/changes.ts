@@ -2,15 +2,15 @@ import { apiAddress, ask } from '../api/client';
 import { textOf } from '../api/values';
 import type { Details } from './otlp';
 
-/** A field that differs between spans of two traces, in the same way in some of them. */
+/** A field that differs between two traces, grouped over the spans with the same change. */
 export interface ChangedField {
-  /** With its scope, such as `span.http.route`; other things have plain words. */
+  /** With its scope, such as `span.http.route`; other properties have plain names. */
   field: string;
   before: string | undefined;
   after: string | undefined;
-  /** How many spans changed so. */
+  /** The number of spans with this change. */
   spans: number;
-  /** Id of the first, in the second trace. */
+  /** The id of the first such span, in the second trace. */
   example: string;
 }
 
@@ -21,7 +21,7 @@ interface Patch {
   }[];
 }
 
-/** What changed between the spans that two traces have in common, besides times; the changes of most spans first. */
+/** The changes other than timing in the spans that two traces have in common, most frequent first. */
 export async function changedFields(a: string, b: string, signal: AbortSignal): Promise<ChangedField[]> {
   const question = { base: { traceId: a }, compare: { traceId: b } };
   const response = await ask(apiAddress('api/v2/traces/diff'), { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(question), signal });
@@ -47,7 +47,7 @@ function textIn(value: unknown): string | undefined {
   return value === undefined || value === null || value === '' ? undefined : typeof value === 'string' ? value.replace(/^STATUS_CODE_/, '') : JSON.stringify(value);
 }
 
-/** All fields of two spans beside each other, by name. */
+/** All fields of two spans side by side, by name. */
 export function fieldsOfBoth(a: Details | undefined, b: Details | undefined): { field: string; before: string | undefined; after: string | undefined }[] {
   const [before, after] = [fieldsOf(a), fieldsOf(b)];
   return [...new Set([...before.keys(), ...after.keys()])].sort().map((field) => ({ field, before: before.get(field), after: after.get(field) }));

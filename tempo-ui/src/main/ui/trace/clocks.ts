@@ -3,7 +3,7 @@ import { measure } from './times';
 
 /** By how many nanoseconds spans of a service were moved. */
 export interface Move {
-  /** Index in the texts of the trace. */
+  /** Index into the trace's `texts`. */
   service: number;
   by: number;
 }
@@ -12,8 +12,8 @@ const PRODUCER = 4;
 const CONSUMER = 5;
 
 /**
- * The trace as it would look if all machines had the same time. What a span called lies inside of it then, together with what is below. All that
- * it called in one service is moved alike, since that has one clock.
+ * Corrects a trace for clock skew, so that each called span and its descendants lie within the caller. All spans that
+ * it called in one service are shifted equally, since they share a clock.
  */
 export function aligned(trace: Trace): { trace: Trace; moves: Move[] } {
   const moved: Trace = { ...trace, from: trace.from.slice(), self: trace.self.slice() };
@@ -27,7 +27,7 @@ export function aligned(trace: Trace): { trace: Trace; moves: Move[] } {
       const called = children.filter((child) => trace.service[child] === service && isAwaited(trace, child));
       const first = called.reduce((least, child) => Math.min(least, trace.from[child]!), Infinity);
       const last = called.reduce((most, child) => Math.max(most, endOf(trace, child)), 0);
-      // The way there is taken to be as long as the way back.
+      // Assumes equal network latency for request and response.
       const spare = Math.max(0, trace.length[place]! - (last - first));
       const more = trace.from[place]! + Math.floor(spare / 2) - first;
       called.forEach((child) => (by[child]! += more));
@@ -41,23 +41,23 @@ export function aligned(trace: Trace): { trace: Trace; moves: Move[] } {
   return { trace: moved, moves };
 }
 
-/** Whether clocks seem to differ. */
+/** Whether the trace appears to have clock skew. */
 export function hasMisfits(trace: Trace): boolean {
   return trace.parent.some((_, place) => isMisfit(trace, place));
 }
 
-/** Whether a span lies outside of the one above though that waited for it. */
+/** Whether a span lies outside its parent although the parent waited for it. */
 function isMisfit(trace: Trace, place: number): boolean {
   const above = trace.parent[place]!;
   if (!isAwaited(trace, place) || trace.service[place] === trace.service[above]) {
     return false;
   }
-  // What began in time and takes longer goes on after somebody gave up waiting.
+  // A span that started in time and is longer than its parent kept running after the caller gave up.
   const late = endOf(trace, place) > endOf(trace, above) && trace.length[place]! <= trace.length[above]!;
   return trace.from[place]! < trace.from[above]! || late;
 }
 
-/** Nobody waits for who reads a message. */
+/** A producer does not wait for the consumer of a message. */
 function isAwaited(trace: Trace, place: number): boolean {
   const above = trace.parent[place]!;
   return above >= 0 && trace.status[above] !== ABSENT && trace.kind[above] !== PRODUCER && trace.kind[place] !== CONSUMER;

@@ -3,18 +3,18 @@ import { emptyTrace, runsIn } from './tree';
 
 /** Two traces in one tree. */
 export interface Comparison {
-  /** All spans of both; a span that both have stands where and when the second has it. */
+  /** All spans of both traces; a shared span has its position and times from the second. */
   trace: Trace;
-  /** For each place of the tree that in either trace; -1 if it has no such span. */
+  /** For each position in the tree, the position in each trace; -1 if the trace has no such span. */
   a: Int32Array;
   b: Int32Array;
-  /** What made the second trace longer or shorter, the most first. */
+  /** The operations that made the second trace longer or shorter, largest effect first. */
   causes: Cause[];
 }
 
 /** An operation, and how much longer a trace waited for it than the other, in nanoseconds. */
 export interface Cause {
-  /** Indexes in the texts of the tree. */
+  /** Indexes into the tree's `texts`. */
   service: number;
   name: number;
   by: number;
@@ -23,8 +23,9 @@ export interface Cause {
 type Pair = [a: number, b: number];
 
 /**
- * Matches roots, and then the children of matched spans: the first of a service, name and kind with the first of the same, the second with the
- * second. What has no partner was removed or added, with all that is below it. The server's `/api/v2/traces/diff` does the same.
+ * Matches roots, and then the children of matched spans: the first of a service, name and kind with the first of the
+ * same, the second with the second. An unmatched span was removed or added, with all its descendants. The server's
+ * `/api/v2/traces/diff` does the same.
  */
 export function compared(a: Trace, b: Trace): Comparison {
   const texts = [...new Set([...a.texts, ...b.texts])];
@@ -104,7 +105,7 @@ function matching(keyInA: (place: number) => number, keyInB: (place: number) => 
   };
 }
 
-/** The critical path fills the time of a trace, so that its differences are those of the durations. */
+/** The critical path covers the whole trace, so its differences add up to the difference in duration. */
 function causesOf(a: Trace, textsOfA: number[], b: Trace, textsOfB: number[]): Cause[] {
   const causes = new Map<string, Cause>();
   const add = ({ path, service, name, status }: Trace, texts: number[], sign: number) =>
@@ -125,11 +126,11 @@ function causesOf(a: Trace, textsOfA: number[], b: Trace, textsOfB: number[]): C
 
 export type Change = 'added' | 'removed' | 'slower' | 'faster' | 'failed' | 'mended' | '';
 
-/** Less of a span, and less of the whole trace, is no news. */
+/** Changes below these shares of the span and of the whole trace are not notable. */
 const NOTABLE = 0.1;
 const NOTABLE_OF_ALL = 0.01;
 
-/** What is new about a span of the second trace. */
+/** How a span changed in the second trace. */
 export function changeOf({ trace, a: ofA, b: ofB }: Comparison, a: Trace, b: Trace, place: number): Change {
   const [inA, inB] = [ofA[place]!, ofB[place]!];
   if (inA < 0 || inB < 0) {

@@ -3,11 +3,11 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Trace } from './model';
 import { OpenTrace } from './openTrace';
 
-/** A trace that ended less than this ago may still get spans. */
+/** A trace that ended less than this long ago may still receive spans. */
 const YOUNG_MILLIS = 60_000;
 /** Pauses between requests; the list starts over when spans have arrived. */
 const PAUSES_MILLIS = [2000, 2000, 2000, 4000, 5000, 10_000, 15_000, 30_000, 60_000];
-/** A pause is at least so many times as long as the last request took. */
+/** A pause is at least this multiple of the last request's duration. */
 const IDLE_FACTOR = 10;
 
 export function receivedIn({ count, absent }: Trace): number {
@@ -18,7 +18,7 @@ function mayGrow(trace: Trace): boolean {
   return trace.count === 0 || trace.absent > 0 || Number(trace.start / 1_000_000n) + trace.duration / 1e6 > Date.now() - YOUNG_MILLIS;
 }
 
-/** The latest state of a trace, which is read again while it is young, incomplete or not found. */
+/** The latest state of a trace, which is polled while it is recent, incomplete or not found. */
 export function useCompleted(first: OpenTrace | undefined): OpenTrace | undefined {
   const [latest, setLatest] = useState<{ first: OpenTrace; open: OpenTrace }>();
   useEffect(() => {

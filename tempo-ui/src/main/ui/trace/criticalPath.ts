@@ -1,18 +1,18 @@
 import { ABSENT, childrenOf, type CriticalPath, type Trace } from './model';
 
-/** Clocks of some SDKs count milliseconds: what overlaps by so little followed each other. */
+/** The clocks of some SDKs have millisecond resolution: spans that overlap by this little count as sequential. */
 const SLACK = 0.01;
 
 /**
- * What a trace waited for: from its end back, always the child that ended last before the time reached, and a span itself while none of its
- * children counts. Making one of these stretches shorter makes the trace shorter.
+ * The critical path: going back from the end of the trace, always the child that ended last before the time reached, or
+ * the span itself while none of its children counts. Shortening one of these segments shortens the trace.
  */
 export function criticalPath(trace: Trace): CriticalPath {
   const { count, from, length } = trace;
-  // The part of each span that was waited for; none if both are equal.
+  // The part of each span that was waited for; none if begin and end are equal.
   const begin = new Float64Array(count);
   const until = new Float64Array(count);
-  // Each span that was waited for ends one stretch of its parent, and has one more.
+  // Each span that was waited for ends one segment of its parent, and adds one of its own.
   const path: CriticalPath = { place: new Int32Array(2 * count), from: new Float64Array(2 * count), to: new Float64Array(2 * count) };
   let stretches = 0;
   const add = (place: number, since: number, to: number) => {
@@ -22,7 +22,7 @@ export function criticalPath(trace: Trace): CriticalPath {
       path.to[stretches++] = to;
     }
   };
-  // Above several roots, time itself is what they follow each other in.
+  // Several roots are treated as children of a virtual span that covers the whole trace.
   for (let place = -1; place < count; place++) {
     const [first, last] = place < 0 ? [0, trace.duration] : [begin[place]!, until[place]!];
     if (last <= first) {
@@ -47,7 +47,7 @@ export function criticalPath(trace: Trace): CriticalPath {
   return { place: path.place.slice(0, stretches), from: path.from.slice(0, stretches), to: path.to.slice(0, stretches) };
 }
 
-/** Spans whose parent is missing count only if there is no real root: nothing says that the root waited for them. */
+/** Spans with a missing parent count only if there is no real root: the root is not known to have waited for them. */
 function rootsOf(trace: Trace): number[] {
   const tops = childrenOf(trace, -1);
   const roots = tops.filter((place) => trace.status[place] !== ABSENT);

@@ -2,13 +2,13 @@ import { apiAddress, ask, askJson } from '../api/client';
 import { saveFile } from '../parts/file';
 import { idIn, kindOf, resourceSpansIn, statusOf, type OtlpTrace } from './otlp';
 
-/** Saves a trace as a file that other programs read: a request of OTLP, in JSON or protobuf. */
+/** Saves a trace as a file that other programs can read: an OTLP request, in JSON or protobuf. */
 export async function downloadTrace(id: string, format: 'json' | 'protobuf'): Promise<void> {
-  // A link would not say whose trace it is.
+  // A plain link would not send the tenant.
   saveFile(await (format === 'json' ? json(id) : protobuf(id)), `${id}.${format === 'json' ? 'json' : 'pb'}`);
 }
 
-/** The older answer has the message's own fields, and nothing around them. */
+/** The older endpoint returns the message itself, without a wrapper. */
 async function protobuf(id: string): Promise<Blob> {
   return (await ask(apiAddress(`api/traces/${id}`), { headers: { Accept: 'application/protobuf' } })).blob();
 }

@@ -4,7 +4,7 @@ import { show } from '../state/url';
 let opened: File | undefined;
 const converted = new WeakMap<File, Promise<string>>();
 
-/** Statuses with which the server says nothing about the content: it is away, or has no room. */
+/** Statuses that say nothing about the content: the server is unavailable or out of capacity. */
 const NOT_READ = [0, 413, 429, 502, 503, 504];
 
 /**

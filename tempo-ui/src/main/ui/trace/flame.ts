@@ -1,6 +1,6 @@
 import { ABSENT, ERROR, type Trace } from './model';
 
-/** The spans that have the same services and names on their way from the root. */
+/** The spans that have the same path of services and names from the root. */
 export interface Frame {
   /** The first of them. */
   place: number;
@@ -28,7 +28,7 @@ const DEEPEST = 200;
 /**
  * The frames that are wide enough to be seen, parents first.
  *
- * @param focus the place of a span whose frame gets the whole width, or -1
+ * @param focus the position of a span whose frame gets the whole width, or -1
  */
 export function flameOf(trace: Trace, focus: number): Frame[] {
   const node = (place: number, parent?: Node): Node => ({ place, depth: trace.depth[place] ?? -1, spans: 0, errors: 0, total: 0, self: 0, left: 0, width: 1, parent, children: new Map(), work: 0 });

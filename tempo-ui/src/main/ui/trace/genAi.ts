@@ -52,7 +52,7 @@ export function conversationOf({ attributes, events }: Details): Message[] {
   ];
 }
 
-/** A value that is no list of messages, such as a truncated one, is shown as it is. */
+/** A value that is not a list of messages, such as a truncated one, is shown unchanged. */
 function listed(attributes: Attribute[], key: string, isOutput: boolean): Message[] {
   const text = textAt(attributes, key);
   const list = parsed(text ?? '');
@@ -100,7 +100,7 @@ function asText(value: unknown): string {
   return typeof value === 'string' ? value : (JSON.stringify(value) ?? '');
 }
 
-/** Undefined unless the text is a list or an object in JSON. Numbers keep their digits in browsers that can. */
+/** Undefined unless the text is a JSON list or object. Numbers keep their digits in browsers that support it. */
 function parsed(text: string): unknown {
   const { rawJSON } = JSON as { rawJSON?(source: string): unknown };
   try {

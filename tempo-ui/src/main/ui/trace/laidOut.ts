@@ -1,4 +1,4 @@
-/** Text as people would write it: JSON and SQL get lines and indents, all else stays as it is. */
+/** Pretty-prints JSON and SQL; other text is unchanged. */
 export function laidOut(text: string): string {
   if (/^\s*[[{]/.test(text)) {
     return isJson(text) ? indented(text) : text;

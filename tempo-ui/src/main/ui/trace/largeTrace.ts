@@ -5,7 +5,7 @@ import type { Range } from '../state/range';
 import type { Trace } from './model';
 import type { Group } from './statistics';
 
-/** The seconds in which spans of a trace begin. */
+/** The range of span start times in a trace, in seconds. */
 export function secondsOf({ start, duration }: Trace): Range {
   const first = Number(start / 1_000_000_000n);
   return { start: first, end: first + Math.ceil(duration / 1e9) + 1 };
@@ -16,7 +16,10 @@ export async function attributesOfLarge(id: string, trace: Trace): Promise<strin
   return (await fieldNames(`{ trace:id = "${id}" }`, secondsOf(trace))).filter((name) => /^(span|resource)\./.test(name));
 }
 
-/** The spans of such a trace by an attribute, those with the most time first. The server counts; it knows no self time. */
+/**
+ * Groups the spans of such a trace by an attribute, longest total time first. The server aggregates, so self time is
+ * unknown.
+ */
 export async function groupsOfLarge(id: string, trace: Trace, by: string, signal: AbortSignal): Promise<Group[]> {
   const ask = (condition: string, value: string) => valuesOf(`{ trace:id = "${id}"${condition} } | ${value} by (${by})`, secondsOf(trace), signal);
   const [spans, errors, seconds] = await Promise.all([ask('', 'count_over_time()'), ask(' && status = error', 'count_over_time()'), ask('', 'sum_over_time(duration)')]);

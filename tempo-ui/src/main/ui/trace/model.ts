@@ -1,13 +1,13 @@
 /**
- * The spans of a trace as columns. The i-th entry of each belongs to the span in place i: a span stands before those below it, and siblings
- * stand in the order of their starts. A parent that has not been received has a place, too.
+ * The spans of a trace as columns. The i-th entry of each belongs to the span at position ("place") i: a span precedes
+ * its descendants, and siblings are sorted by start time. A parent that has not been received also has a position.
  */
 export interface Trace {
   /** Unix nanoseconds. */
   start: bigint;
   /** Nanoseconds. */
   duration: number;
-  /** How many places there are. */
+  /** The number of positions. */
   count: number;
   /** How many of them are parents that have not been received. */
   absent: number;
@@ -17,10 +17,10 @@ export interface Trace {
   texts: string[];
   /** Each id as two numbers of 32 bits, the higher first. */
   ids: Uint32Array;
-  /** The parent's place; -1 if there is none. */
+  /** The parent's position; -1 if there is none. */
   parent: Int32Array;
   depth: Uint32Array;
-  /** How many places are below. */
+  /** The number of descendants. */
   below: Uint32Array;
   /** Nanoseconds from the start of the trace. */
   from: Float64Array;
@@ -35,26 +35,26 @@ export interface Trace {
   kind: Uint8Array;
   status: Uint8Array;
   events: Uint32Array;
-  /** Whether spans lie outside of those that waited for them, which happens if clocks differ. */
+  /** Whether spans lie outside the parents that waited for them, which indicates clock skew. */
   misfits: boolean;
   path: CriticalPath;
   runs: Runs;
 }
 
-/** Stretches of time that the whole trace waited for, in the order of their places. */
+/** The segments of the critical path, sorted by position. */
 export interface CriticalPath {
   place: Int32Array;
   from: Float64Array;
   to: Float64Array;
 }
 
-/** Equal siblings in a row, in the order of their places. */
+/** Runs of consecutive equal siblings, sorted by position. */
 export interface Runs {
   first: Int32Array;
-  /** The place after the last and what is below it. */
+  /** The position after the last sibling and its descendants. */
   end: Int32Array;
   count: Uint32Array;
-  /** Nanoseconds, of all together. */
+  /** Total nanoseconds. */
   total: Float64Array;
 }
 
@@ -75,12 +75,12 @@ export function endOf(trace: Trace, place: number): number {
   return trace.from[place]! + trace.length[place]!;
 }
 
-/** The place after a span and all that is below it: that of its next sibling if it has one. */
+/** The position after a span and its descendants: that of its next sibling if it has one. */
 export function after(trace: Trace, place: number): number {
   return place + trace.below[place]! + 1;
 }
 
-/** Places of the spans right below one; below -1 are those without a parent. */
+/** The positions of a span's children; for -1, those of the spans without a parent. */
 export function childrenOf(trace: Trace, place: number): number[] {
   const children: number[] = [];
   const end = place < 0 ? trace.count : after(trace, place);
@@ -98,7 +98,7 @@ function hex(half: number): string {
   return half.toString(16).padStart(8, '0');
 }
 
-/** The first place of a span id; -1 if it has none. */
+/** The first position of a span id; -1 if it has none. */
 export function placeOf(trace: Trace, id: string | undefined): number {
   if (!id || !/^[0-9a-f]{1,16}$/i.test(id)) {
     return -1;
@@ -116,7 +116,7 @@ export function halves(id: string): [number, number] {
   return [parseInt(id.slice(0, -8) || '0', 16), parseInt(id.slice(-8) || '0', 16)];
 }
 
-/** Where a number is, or would be, in an ascending list. */
+/** The index or insertion point of a number in an ascending list. */
 export function positionIn(list: ArrayLike<number>, wanted: number): number {
   let [low, high] = [0, list.length];
   while (low < high) {

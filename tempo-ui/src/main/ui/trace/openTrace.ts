@@ -11,12 +11,12 @@ import { detailsIn, type Details, type OtlpTrace } from './otlp';
 import { askOutline, bodyOf } from './request';
 import { BY, type Group } from './statistics';
 
-/** Spans. Of so few, all values are read at once when the first are wanted; of more, those of one span. */
+/** Up to this many spans, the values of all are read on first use; above it, one span at a time. */
 const FEW = 1000;
-/** Spans. The browser reads the values of at most so many; the server searches larger traces. */
+/** The browser reads the values of at most this many spans; the server searches larger traces. */
 const SEARCHABLE = 5000;
 
-/** A trace that is being looked at. */
+/** A trace that is open in the view. */
 export class OpenTrace {
   private whole: Promise<void> | undefined;
 
@@ -26,11 +26,11 @@ export class OpenTrace {
     readonly analyst: Analyst,
     /** Ids of the traces in the file; none if the trace came from the server. */
     readonly inFile: string[] = [],
-    /** How spans were moved to align clocks. */
+    /** The shifts applied to spans to correct clock skew. */
     readonly moves: Move[] = [],
   ) {}
 
-  /** Reads a trace from the server; a worker may hold it until the signal. */
+  /** Reads a trace from the server; a worker may hold it until the signal aborts. */
   static async read(id: string, signal: AbortSignal): Promise<OpenTrace> {
     let someone: Analyst | undefined;
     const outline = await bodyOf(await askOutline(id, signal), WORTH_A_WORKER, () => (someone = analyst(true, signal)));
@@ -58,7 +58,7 @@ export class OpenTrace {
     return this.inFile.length > 0;
   }
 
-  /** The same trace as if all clocks were the same. */
+  /** The same trace, corrected for clock skew. */
   async aligned(): Promise<OpenTrace> {
     const { trace, moves } = await this.analyst.aligned();
     const open = new OpenTrace(this.id, trace, this.analyst, this.inFile, moves);
@@ -78,7 +78,7 @@ export class OpenTrace {
     return this.whole;
   }
 
-  /** What the outline leaves out; undefined if there is nothing, as for a span that has not been received. */
+  /** The details that the outline omits; undefined if there are none, as for a span that has not been received. */
   async details(place: number, signal: AbortSignal): Promise<Details | undefined> {
     const few = this.isFile || this.trace.count <= FEW;
     if (few) {
@@ -93,7 +93,7 @@ export class OpenTrace {
     return found.find(({ kind }) => kind === this.trace.kind[place]);
   }
 
-  /** What the rows show of their spans' values; undefined for a trace that is too large to be read whole. */
+  /** The span values shown in the rows; undefined for a trace that is too large to be read whole. */
   async annotations(): Promise<Annotations | undefined> {
     if (this.trace.count > SEARCHABLE) {
       return undefined;
@@ -113,7 +113,7 @@ export class OpenTrace {
     return this.analyst.groups(by);
   }
 
-  /** What spans can be grouped by, as `span.NAME` and `resource.NAME`. */
+  /** The attributes to group by, as `span.NAME` and `resource.NAME`. */
   async attributes(): Promise<string[]> {
     if (!this.hasValues) {
       return attributesOfLarge(this.id, this.trace);
@@ -122,7 +122,7 @@ export class OpenTrace {
     return this.analyst.attributeNames();
   }
 
-  /** All events by time; of large traces, as many as the server gives. */
+  /** All events by time; for large traces, as many as the server returns. */
   async events(signal: AbortSignal): Promise<EventOfSpan[]> {
     if (this.hasValues) {
       await this.readWhole();
@@ -132,7 +132,7 @@ export class OpenTrace {
     return this.analyst.events();
   }
 
-  /** The places of the spans that contain a text, or that match a filter of TraceQL, which the server decides. */
+  /** The positions of the spans that contain a text, or that match a TraceQL filter, which the server evaluates. */
   async find(wanted: string, signal: AbortSignal): Promise<Int32Array> {
     const isFilter = wanted.trim().startsWith('{');
     if (!isFilter && this.hasValues) {

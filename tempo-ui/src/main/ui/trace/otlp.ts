@@ -2,11 +2,11 @@ import { textOf, type Attribute } from '../api/values';
 import { halves } from './model';
 import type { Outline } from './outline';
 
-/** What the outline of a trace leaves out of a span. */
+/** The parts of a span that the trace's outline omits. */
 export interface Details {
   id: string;
   kind: number;
-  /** Of the status. */
+  /** The status message. */
   message: string;
   attributes: Attribute[];
   events: SpanEvent[];
@@ -48,12 +48,12 @@ interface ResourceSpans {
   scopeSpans?: { scope?: { name?: string; version?: string }; spans?: OtlpSpan[] }[];
 }
 
-/** An answer of the API, a request of OTLP, or a line of a collector's file. */
+/** An API response, an OTLP request, or a line of a collector's file. */
 export interface OtlpTrace {
   trace?: OtlpTrace;
   resourceSpans?: ResourceSpans[];
   batches?: ResourceSpans[];
-  /** About a part of a file that was skipped. */
+  /** Describes a part of a file that was skipped. */
   warning?: string;
 }
 
@@ -129,7 +129,7 @@ export function outlineOf(traces: OtlpTrace, id: string): Outline {
   return {
     start,
     spans: {
-      parent: parentsOf(ids, spans), // first: it adds to the ids
+      parent: parentsOf(ids, spans), // must come first: it appends to `ids`
       ids: Uint32Array.from(ids.flatMap(halves)),
       start: wanted.map((one) => Number(one.start - start)),
       duration: wanted.map(({ span, start }) => Math.max(0, Number(BigInt(span.endTimeUnixNano ?? 0) - start))),
@@ -144,7 +144,7 @@ export function outlineOf(traces: OtlpTrace, id: string): Outline {
   };
 }
 
-/** Indexes of the parents. Ids of those that are not there are added at the end. */
+/** Indexes of the parents. The ids of missing parents are appended. */
 function parentsOf(ids: string[], spans: OtlpSpan[]): number[] {
   const first = new Map<string, number>();
   ids.forEach((id, i) => first.has(id) || first.set(id, i));

@@ -1,10 +1,10 @@
-/** The outline of a trace. A list has an entry for each span, in the order of their starts. */
+/** The outline of a trace. Each list has one entry per span, sorted by start time. */
 export interface Outline {
   /** Unix nanoseconds. */
   start: bigint;
   texts: string[];
   spans: {
-    /** Each as two numbers of 32 bits, the higher first. After those of the spans, ids of parents that are not among them. */
+    /** Each as two 32-bit numbers, the higher first. The ids of missing parents follow those of the spans. */
     ids: Uint32Array;
     parent: ArrayLike<number>;
     start: ArrayLike<number>;
@@ -18,7 +18,7 @@ export interface Outline {
   message: string;
 }
 
-/** Numbers of the fields in `outline.proto`. */
+/** Field numbers in `outline.proto`. */
 const START_TIME = 1;
 const TEXTS = 2;
 const COMBINATIONS = 3;
@@ -29,7 +29,7 @@ const DURATION = 7;
 const COMBINATION = 8;
 const MESSAGE = 9;
 
-/** Of protobuf. */
+/** A protobuf wire type. */
 const FIXED_64 = 1;
 
 /** How many numbers a combination has. */
@@ -42,7 +42,7 @@ export function readOutline(bytes: Uint8Array): Outline {
   const { start, pieces } = fieldsIn(bytes);
   const texts = (field: number) => pieces[field]!.map((piece) => UTF8.decode(piece));
   const ids = idsIn(pieces[ID]!);
-  const count = ids.length / 2; // and more than that of no list
+  const count = ids.length / 2; // no list has more entries
   const numbers = <T extends Float64Array | Int32Array>(field: number, into: T) => into.subarray(0, readNumbers(pieces[field]!, into)) as T;
   const parent = numbers(PARENT, new Int32Array(count)).map((index) => index - 1);
   const starts = numbers(START, new Float64Array(count));
@@ -116,7 +116,7 @@ function idsIn(pieces: Uint8Array[]): Uint32Array {
   return ids;
 }
 
-/** Reads numbers that take a byte for each 7 bits, the lowest first; gives how many there were. */
+/** Reads varints (7 bits per byte, lowest first); returns their count. */
 function readNumbers(pieces: Uint8Array[], into: Float64Array | Int32Array): number {
   let count = 0;
   for (const piece of pieces) {

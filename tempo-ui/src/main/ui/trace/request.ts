@@ -4,23 +4,23 @@ import { currentView } from '../state/url';
 const FIRST_ROOM = 1 << 16;
 
 interface Asked {
-  /** The view that it is for. */
+  /** The view that the request is for. */
   address: string;
   answer: Promise<Response>;
 }
 
 let ahead: Asked | undefined;
 
-/** Asks for the outline of the trace that the address names, while the code that shows it is still loaded. */
+/** Prefetches the outline of the trace in the URL while the code of the trace view is still loading. */
 export function askAhead(): void {
   const { p, id, file } = currentView();
   if (p === 'trace' && id && file === undefined) {
     ahead = { address: location.search, answer: ask(id) };
-    ahead.answer.catch(() => {}); // who takes it will say so
+    ahead.answer.catch(() => {}); // the consumer of the response reports the failure
   }
 }
 
-/** The answer with the outline of the trace in view. */
+/** The response with the outline of the current trace. */
 export function askOutline(id: string, signal: AbortSignal): Promise<Response> {
   const asked = ahead;
   ahead = undefined;
@@ -32,10 +32,10 @@ function ask(id: string, signal?: AbortSignal): Promise<Response> {
 }
 
 /**
- * The body of an answer.
+ * Reads the body of a response.
  *
- * @param bytes of what size on a body is large
- * @param isLarge called once there is so much, while the rest is still on its way
+ * @param bytes the size from which a body counts as large
+ * @param isLarge called once that size is reached, while the rest is still loading
  */
 export async function bodyOf({ body }: Response, bytes: number, isLarge: () => void): Promise<Uint8Array> {
   const reader = body!.getReader();

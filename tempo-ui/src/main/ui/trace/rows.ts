@@ -1,25 +1,31 @@
 import { after, idOf, placeOf, positionIn, type Trace } from './model';
 
-/** What to show of a trace, row by row. */
+/** The visible rows of a trace. */
 export interface Rows {
-  /** The span's place. A run of equal siblings has a row of its own: its index with all bits turned, which is below zero. */
+  /**
+   * The span's position. A run of equal siblings has its own row: the bitwise complement of its index, which is
+   * negative.
+   */
   place: Int32Array;
-  /** How far to the right; 0 for the first. */
+  /** The indentation level, from 0. */
   level: Uint32Array;
 }
 
-/** Which spans are folded: those that a rule names, but for those that somebody folded or unfolded. Runs are folded unless they are open. */
+/**
+ * Which spans are folded: those that a rule selects, except where the user toggled them. Runs are folded unless they
+ * are open.
+ */
 export interface Folding {
-  /** So many levels are shown; 0 for all. */
+  /** The number of levels shown; 0 for all. */
   levels: number;
-  /** Only what the trace waited for is shown. */
+  /** Whether only the critical path is shown. */
   path: boolean;
-  /** Places for which the opposite of the rule holds. */
+  /** Positions for which the rule is inverted. */
   turned: ReadonlySet<number>;
   openRuns: ReadonlySet<number>;
 }
 
-/** Reads what {@link foldingText} wrote. */
+/** Parses the output of {@link foldingText}. */
 export function foldingOf(trace: Trace, text = ''): Folding {
   const words = text.split(',');
   const runs = words.filter((word) => word.startsWith('~')).map((word) => runAt(trace, placeOf(trace, word.slice(1))));
@@ -31,7 +37,7 @@ export function foldingOf(trace: Trace, text = ''): Folding {
   };
 }
 
-/** For addresses: `path` or a number of levels, ids of spans, and with a tilde those with which open runs begin. */
+/** The URL form: `path` or a number of levels, span ids, and with a tilde the ids of the first spans of open runs. */
 export function foldingText(trace: Trace, { levels, path, turned, openRuns }: Folding): string {
   const runs = [...openRuns].map((run) => `~${idOf(trace, trace.runs.first[run]!)}`);
   return [path ? 'path' : levels || '', ...[...turned].map((place) => idOf(trace, place)), ...runs].filter(Boolean).join(',');
@@ -46,7 +52,7 @@ export function turned(folding: Folding, row: number): Folding {
   return row < 0 ? { ...folding, openRuns: without(folding.openRuns, ~row) } : { ...folding, turned: without(folding.turned, row) };
 }
 
-/** The set without an entry, or with it if it was not there. */
+/** Toggles an entry in a set. */
 function without(set: ReadonlySet<number>, entry: number): Set<number> {
   const changed = new Set(set);
   if (!changed.delete(entry)) {
@@ -55,7 +61,7 @@ function without(set: ReadonlySet<number>, entry: number): Set<number> {
   return changed;
 }
 
-/** The least unfolded that shows a span. */
+/** Unfolds as little as needed to show a span. */
 export function revealing(trace: Trace, folding: Folding, place: number): Folding {
   let shown = folding;
   for (let at = place; at >= 0; at = trace.parent[at]!) {
@@ -75,7 +81,7 @@ function runAt(trace: Trace, first: number): number {
   return trace.runs.first[run] === first ? run : -1;
 }
 
-/** The run that a span is a member of, not only below one. */
+/** The run that a span is a direct member of, not just a descendant of a member. */
 function runAround(trace: Trace, place: number): number {
   const { first, end } = trace.runs;
   for (let run = positionIn(first, place + 1) - 1; run >= 0 && first[run]! > trace.parent[place]!; run--) {
@@ -89,8 +95,8 @@ function runAround(trace: Trace, place: number): number {
 /**
  * The rows to show.
  *
- * @param only places of the spans to show besides those above them; undefined for all
- * @param selected a place that is shown whatever else is
+ * @param only positions of the spans to show, in addition to their ancestors; undefined for all
+ * @param selected a position that is always shown
  */
 export function rowsOf(trace: Trace, folding: Folding, only: ArrayLike<number> | undefined, selected: number): Rows {
   const chosen = only ?? (folding.path ? trace.path.place : undefined);
@@ -98,7 +104,7 @@ export function rowsOf(trace: Trace, folding: Folding, only: ArrayLike<number> |
   const { first, end } = trace.runs;
   const place = new Int32Array(trace.count + first.length);
   const level = new Uint32Array(place.length);
-  const open: number[] = []; // ends of the open runs around a row, which is further to the right for each
+  const open: number[] = []; // ends of the open runs that enclose a row; each indents it one level
   let rows = 0;
   for (let at = 0, run = 0; at < trace.count; ) {
     while (open.length > 0 && at >= open.at(-1)!) {

@@ -5,7 +5,7 @@ import type { Details } from './otlp';
 
 export interface Group {
   name: string;
-  /** A filter that finds its spans; absent if TraceQL cannot say it. */
+  /** A filter that finds its spans; absent if TraceQL cannot express it. */
   filter: string | undefined;
   spans: number;
   errors: number;
@@ -17,13 +17,13 @@ export interface Group {
   path: number | undefined;
 }
 
-/** What spans can be grouped by, besides their attributes. */
+/** The fields other than attributes that spans can be grouped by. */
 export const BY = { service: 'Service', name: 'Operation', kind: 'Kind' };
 
 /**
- * The spans in groups, those with the most self time first.
+ * Groups the spans, most self time first.
  *
- * @param detailsOf may be asked for attributes only
+ * @param detailsOf called only for attributes
  */
 export function groupsOf(trace: Trace, by: string, detailsOf: (place: number) => Details | undefined): Group[] {
   const found = new Map<unknown, Group>();

@@ -1,7 +1,7 @@
 import { criticalPath } from './criticalPath';
 import { ABSENT, childrenOf, endOf, type Trace } from './model';
 
-/** Sets all that follows from when the spans ran. */
+/** Computes all values that derive from the spans' times. */
 export function measure(trace: Trace): void {
   trace.duration = 0;
   for (let place = 0; place < trace.count; place++) {
@@ -16,7 +16,7 @@ function covered(trace: Trace, place: number): number {
   const end = endOf(trace, place);
   let sum = 0;
   let until = trace.from[place]!;
-  // Moved clocks can change the order of siblings.
+  // Clock skew correction can change the order of siblings.
   for (const child of childrenOf(trace, place).sort((a, b) => trace.from[a]! - trace.from[b]!)) {
     const from = Math.max(until, trace.from[child]!);
     const to = Math.min(end, endOf(trace, child));

@@ -32,7 +32,7 @@ export function treeOf({ start, texts, spans, message }: Outline): Trace {
   return trace;
 }
 
-/** Room for so many spans. */
+/** Allocates a trace for this many spans. */
 export function emptyTrace(count: number): Trace {
   return {
     start: 0n,
@@ -59,11 +59,11 @@ export function emptyTrace(count: number): Trace {
   };
 }
 
-/** Spans before those below them, siblings as they come, which is by start. */
+/** Depth-first order; siblings keep their input order, which is by start time. */
 function inOrder(parents: ArrayLike<number>, received: number, count: number) {
   const first = new Int32Array(count).fill(-1);
   const next = new Int32Array(count).fill(-1);
-  // What is under a parent that is not there stands where the first of it would.
+  // The children of a missing parent are placed where the first of them would be.
   const tops: number[] = [];
   const seen = new Uint8Array(count - received);
   for (let i = 0; i < received; i++) {
@@ -86,7 +86,7 @@ function inOrder(parents: ArrayLike<number>, received: number, count: number) {
   const parent = new Int32Array(count).fill(-1);
   const depth = new Uint32Array(count);
   const below = new Uint32Array(count);
-  const open = new Int32Array(count); // places whose spans below are being placed
+  const open = new Int32Array(count); // positions whose descendants are being placed
   let placed = 0;
   for (const top of tops) {
     let levels = 0;
@@ -111,7 +111,7 @@ function inOrder(parents: ArrayLike<number>, received: number, count: number) {
   return { order, parent, depth, below };
 }
 
-/** A parent that is not there lasts as long as what is below it. */
+/** A missing parent spans the time of its descendants. */
 function standIn(trace: Trace, place: number): void {
   let [from, to] = [Infinity, 0];
   for (const child of childrenOf(trace, place)) {
@@ -123,7 +123,10 @@ function standIn(trace: Trace, place: number): void {
   trace.status[place] = ABSENT;
 }
 
-/** Siblings of one service and name that follow each other, if there are many. Those with errors in them are not mixed with the others. */
+/**
+ * Runs of many consecutive siblings with the same service and name. Those that contain errors are not mixed with the
+ * others.
+ */
 export function runsIn(trace: Trace): Runs {
   const found: { first: number; end: number; count: number; total: number }[] = [];
   const errorsBefore = new Uint32Array(trace.count + 1);

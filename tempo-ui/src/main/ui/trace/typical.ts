@@ -6,7 +6,7 @@ const SAMPLE = 200;
 /** Seconds to look before and after a trace. */
 const AROUND = 3600;
 
-/** The id of the trace that is nearest to the median of those that begin with the same operation, about at the same time. */
+/** The id of the trace closest to the median among those with the same root operation at about the same time. */
 export async function typicalFor(id: string, trace: Trace, signal: AbortSignal): Promise<string> {
   const query = `{ trace:rootService = ${JSON.stringify(serviceOf(trace, 0))} && trace:rootName = ${JSON.stringify(nameOf(trace, 0))} }`;
   const at = Number(trace.start / 1_000_000_000n);

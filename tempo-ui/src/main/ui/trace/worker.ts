@@ -15,10 +15,10 @@ addEventListener('message', ({ data: { id, method, parameters } }: MessageEvent<
 });
 
 /**
- * A copy of an answer with columns that can be handed over: that takes a fraction of the time in which browsers copy large messages, most of
- * which the page would spend.
+ * Copies a result so that its columns can be transferred. That takes a fraction of the time that browsers need to clone
+ * large messages, most of which the page would spend.
  *
- * @param columns gets what to hand over
+ * @param columns receives the buffers to transfer
  */
 function withOwnColumns(answer: unknown, columns: ArrayBuffer[]): unknown {
   if (ArrayBuffer.isView(answer)) {

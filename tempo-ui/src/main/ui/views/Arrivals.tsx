@@ -15,7 +15,7 @@ interface Counts {
   lastRefusal?: string;
 }
 
-/** The answer of `/status/ingest`. */
+/** The response of `/status/ingest`. */
 export interface Ingest extends Counts {
   since: string;
   services: (Counts & { tenant: string; service: string })[];

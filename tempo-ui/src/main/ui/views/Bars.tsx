@@ -3,13 +3,13 @@ import type { ComponentChildren } from 'preact';
 import { spanDuration } from '../parts/format';
 import type { Window } from './SpanTree';
 
-/** A part of the time, in nanoseconds from the start of the trace. */
+/** A time interval, in nanoseconds from the start of the trace. */
 export interface Part {
   from: number;
   to: number;
 }
 
-/** A bar over a part of the time; nothing if it is out of view. */
+/** A bar for an interval; nothing if it is out of view. */
 export function Bar({ window, kind, from, to }: { window: Window; kind: string } & Part) {
   const [left, right] = [percentOf(window, from), percentOf(window, to)];
   return from > window.to || to < window.from ? null : <i class={kind} style={{ left: `${left}%`, width: `${right - left}%` }} />;
@@ -21,7 +21,7 @@ function percentOf(window: Window, at: number): number {
 
 const PLACES = 1000;
 
-/** Joins parts of a time that would touch in the picture. There may be very many, in any order. */
+/** Merges intervals that would touch when drawn. There may be very many, in any order. */
 export class JoinedParts {
   private readonly from = new Float64Array(PLACES).fill(Infinity);
   private readonly to = new Float64Array(PLACES).fill(-Infinity);
@@ -35,7 +35,7 @@ export class JoinedParts {
     this.to[place] = Math.max(this.to[place]!, to);
   }
 
-  /** In the order of their beginnings. */
+  /** Sorted by start. */
   get parts(): Part[] {
     const gap = (this.window.to - this.window.from) / PLACES;
     const parts: Part[] = [];
@@ -52,9 +52,9 @@ export class JoinedParts {
 }
 
 /**
- * A text beside a bar, where there is room: after it, before it, or in it.
+ * A label for a bar, wherever it fits: after it, before it, or inside it.
  *
- * @param label how much of the width it takes, in percent
+ * @param label its share of the width, in percent
  */
 export function Beside({ window, from, to, label, children }: { window: Window; label: number; children: ComponentChildren } & Part) {
   const [left, right] = [percentOf(window, from), percentOf(window, to)];
@@ -68,7 +68,7 @@ export function Beside({ window, from, to, label, children }: { window: Window; 
   );
 }
 
-/** How long something took, beside its bar. */
+/** The duration label beside a bar. */
 export function Took(place: { window: Window; label: number } & Part) {
   return <Beside {...place}>{spanDuration(place.to - place.from)}</Beside>;
 }

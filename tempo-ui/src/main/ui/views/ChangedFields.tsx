@@ -63,7 +63,7 @@ function Value({ text }: { text: string | undefined }) {
   return <td class="value">{text === undefined ? <em>none</em> : visible(text)}</td>;
 }
 
-/** A span of both traces, side by side; what differs comes first. */
+/** A span of both traces, side by side; differing fields come first. */
 export function DetailsOfBoth({ first, second, both, place, onClose }: { first: OpenTrace; second: OpenTrace; both: Comparison; place: number; onClose(): void }) {
   const [inA, inB] = [both.a[place]!, both.b[place]!];
   const { value, failure } = useAnswer(

@@ -33,7 +33,7 @@ export function ColumnNames({ columns }: { columns: string[] }) {
   );
 }
 
-/** Adds a field to what is shown of each span. */
+/** Adds a field to the columns shown for each span. */
 export function AddColumn({ view }: { view: View }) {
   const list = useId();
   const [names, setNames] = useState<string[]>();

@@ -14,7 +14,7 @@ import { typicalFor } from '../trace/typical';
 import { ChangedFields, DetailsOfBoth } from './ChangedFields';
 import { ComparedSpans } from './ComparedSpans';
 
-/** Two traces in one tree. Without a first one, a typical trace like the second is taken. */
+/** Two traces in one tree. If no first trace is given, a typical trace like the second is used. */
 export function Compare() {
   const { a, b, tenant } = useView();
   const { value: second, failure } = useAnswer(async (signal) => (b ? OpenTrace.read(b, signal) : undefined), [b, tenant]);
@@ -170,7 +170,9 @@ function outcomeOf(first: Trace, second: Trace): string {
   return after >= 0 ? `The second failed in ${where(second, after)}; the first did not. ` : `The first failed in ${where(first, before)}; the second did not. `;
 }
 
-/** Whether the second trace is longer, which operations make the most of that, and which went the other way. */
+/**
+ * Whether the second trace is longer, which operations contribute most, and which changed in the opposite direction.
+ */
 function verdictOn({ trace, causes }: Comparison, before: number, after: number): string {
   const by = after - before;
   if (Math.abs(by) < 0.02 * Math.max(before, after)) {

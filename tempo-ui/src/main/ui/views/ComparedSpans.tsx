@@ -7,7 +7,7 @@ import type { Folding, Rows } from '../trace/rows';
 import { Bar, Beside, JoinedParts, type Part } from './Bars';
 import { SpanTree, type SpanRow, type Window } from './SpanTree';
 
-/** Texts take so many times the room of a duration, but never more than this part of the width, in percent. */
+/** Labels take this multiple of a duration label's width, but at most this percentage of the total width. */
 const WIDER = 1.7;
 const WIDEST = 45;
 
@@ -23,7 +23,7 @@ interface Props {
   onTurn(row: number): void;
 }
 
-/** Each span with two bars: above when it ran in the first trace, below when in the second. */
+/** Two bars for each span: the upper for the first trace, the lower for the second. */
 export function ComparedSpans(props: Props) {
   const { first, second, both, changes } = props;
   // With room for a text after the last bar.
@@ -65,7 +65,7 @@ export function ComparedSpans(props: Props) {
 interface Times {
   bars: Part[];
   spans: number;
-  /** Nanoseconds, of all together. */
+  /** Total nanoseconds. */
   total: number;
 }
 

@@ -16,7 +16,7 @@ import { SpanLinks } from './SpanLinks';
 
 const MANY = 8;
 
-/** Everything about one span. What the waterfall knows is there at once, the rest as soon as it has been read. */
+/** The details of one span. Data from the waterfall is shown at once, the rest when it has loaded. */
 export function DetailsOfSpan({ open, place, onClose }: { open: OpenTrace; place: number; onClose(): void }) {
   const { trace } = open;
   const { value: details, failure } = useAnswer((signal) => open.details(place, signal), [open, place]);
@@ -89,7 +89,7 @@ function Times({ trace, place }: { trace: Trace; place: number }) {
   );
 }
 
-/** How a span does not fit in the one above, which is so for work that nobody waits for, or if clocks differ. */
+/** How a span extends beyond its parent, which happens with asynchronous work or clock skew. */
 export function outside(trace: Trace, place: number): string[] {
   const above = trace.parent[place]!;
   if (above < 0) {

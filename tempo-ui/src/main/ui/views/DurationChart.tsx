@@ -10,12 +10,12 @@ const LEFT = 56;
 const RIGHT = 12;
 const TOP = 8;
 const BOTTOM = 22;
-/** Pixels of a time. */
+/** The width of a time label in pixels. */
 const LABEL = 56;
 const MENU = { width: 330, height: 38 };
 const ARROWS: Record<string, [right: number, up: number]> = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, 1], ArrowDown: [0, -1] };
 
-/** From and up to which column and row of a chart. */
+/** A range of columns and rows in a chart. */
 interface Box {
   left: number;
   right: number;
@@ -24,16 +24,16 @@ interface Box {
 }
 
 interface Props {
-  /** What it shows, in a few words. */
+  /** A short description of the chart. */
   label: string;
   /** Edges of columns in unix milliseconds, and of rows in nanoseconds; a selection goes from one to another. */
   times: number[];
   durations: number[];
-  /** Draws something with functions that give the place of a time and a duration. */
+  /** Draws the content, given functions that map a time and a duration to coordinates. */
   children(x: (millis: number) => number, y: (nanos: number) => number): ComponentChildren;
-  /** What is in a selection, and what can be done with it. */
+  /** The summary of a selection, and its actions. */
   menu(selection: Selection): ComponentChildren;
-  /** Says what is in the part below the pointer; "" if that is nothing. */
+  /** Describes the cell under the pointer; "" if it is empty. */
   tip?(selection: Selection): string;
 }
 
@@ -72,7 +72,7 @@ export function DurationChart({ label, times, durations, children, menu, tip }: 
       setBox({ left: 0, right: columns, low: 0, high: rows });
     } else if (right || up) {
       event.preventDefault();
-      const moved = event.shiftKey ? 0 : 1; // else it grows
+      const moved = event.shiftKey ? 0 : 1; // with Shift, the selection grows instead
       const next = box
         ? { left: box.left + moved * right, right: box.right + right, low: box.low + moved * up, high: box.high + up }
         : { left: columns - 1, right: columns, low: rows - 1, high: rows };
@@ -114,7 +114,7 @@ export function DurationChart({ label, times, durations, children, menu, tip }: 
             aria-hidden="true"
             onPointerDown={(event) => {
               if (event.button === 0) {
-                event.currentTarget.setPointerCapture(event.pointerId); // also outside of the picture
+                event.currentTarget.setPointerCapture(event.pointerId); // keeps tracking outside the chart
                 anchor.current = cellAt(event);
                 setBox(undefined);
               }

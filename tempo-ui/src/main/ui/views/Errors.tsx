@@ -15,7 +15,7 @@ import { QueryBar } from './QueryBar';
 /** Each row makes requests of its own. */
 const ROWS = 15;
 
-/** The errors in the traces that match, grouped by the service, operation and exception with which they began. */
+/** The errors in the matching traces, grouped by the service, operation and exception where they originated. */
 export function Errors() {
   const view = useView();
   const [again, setAgain] = useState(0);

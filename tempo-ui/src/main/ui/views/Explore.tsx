@@ -20,7 +20,7 @@ const SERVICE = 'resource.service.name';
 const COMMON: Record<string, string> = { [SERVICE]: 'Service', name: 'Operation', kind: 'Kind', status: 'Status', statusMessage: 'Status message' };
 const MOST = 50;
 
-/** What the spans of a query are like, and how some of them differ from the others. */
+/** An overview of a query's spans, and how some of them differ from the others. */
 export function Explore() {
   const view = useView();
   const [again, setAgain] = useState(0);
@@ -140,7 +140,7 @@ async function groupsOf(spans: string, by: string, range: Range, signal: AbortSi
   return [...groups.values()].filter((group) => group.spans > 0);
 }
 
-/** The same figures for each value of a field; a row leads to the spans that have it. */
+/** The same figures for each value of a field; a row links to the spans that have it. */
 function Groups({ view, spans, of, range }: { view: View; spans: string; of: string; range: Range }) {
   const by = view.by ?? (view.q?.includes(SERVICE) ? 'name' : SERVICE);
   const order = ORDERS[view.order ?? ''] ? view.order! : 'count';

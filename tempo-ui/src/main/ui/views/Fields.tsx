@@ -11,7 +11,7 @@ const SHORT = 32;
 /** The attribute in which the distributor lists the keys that it has truncated. */
 const TRUNCATED = 'tempo.truncated_attributes';
 
-/** Attributes of one scope. Each value leads to a search for it. */
+/** Attributes of one scope. Each value links to a search for it. */
 export function Fields({ attributes, scope, filter = '' }: { attributes: Attribute[]; scope: string; filter?: string }) {
   const view = useView();
   const wanted = filter.trim().toLowerCase();
@@ -60,7 +60,7 @@ export function Fields({ attributes, scope, filter = '' }: { attributes: Attribu
   );
 }
 
-/** Long names break after their parts. */
+/** Long names wrap between their parts. */
 export function FieldName({ name }: { name: string }) {
   return (
     <>
@@ -80,7 +80,7 @@ function searchFor(view: View, condition: Condition): string {
   return linkTo({ q: narrowed(view.q ?? '', condition), since: view.since, start: view.start, end: view.end });
 }
 
-/** Only addresses of web pages become links; all else is text. */
+/** Only web URLs become links; everything else is text. */
 export function Text({ text }: { text: string }) {
   if (/^https?:\/\/\S+$/i.test(text)) {
     return (

@@ -8,13 +8,13 @@ import type { OpenTrace } from '../trace/openTrace';
 const NONE = new Int32Array();
 const PAUSE_MILLIS = 200;
 
-/** The places of the spans with a text, or that a filter matches; undefined while they are looked for, none if that fails. */
+/** The positions of the spans that contain a text or match a filter; undefined during the search, none if it fails. */
 export function useFound(open: OpenTrace, find: string): { places: Int32Array | undefined; failure: unknown } {
   const { value, failure, running } = useAnswer(async (signal) => (find.trim() === '' ? NONE : open.find(find, signal)), [open, find]);
   return { places: running ? undefined : (value ?? NONE), failure };
 }
 
-/** The field for what to find, and steps through what was found. */
+/** The find field, and navigation through its matches. */
 export function FindInTrace({ places, selected, onStep }: { places: Int32Array | undefined; selected: number; onStep(forward: boolean): void }) {
   const view = useView();
   const find = view.find ?? '';

@@ -10,7 +10,7 @@ import type { OpenTrace } from '../trace/openTrace';
 /** Pixels. */
 const ROW = 26;
 
-/** Where the time went, with equal calls merged. A click on a frame gives it the whole width. */
+/** A flame graph, with equal calls merged. A click on a frame gives it the whole width. */
 export function FlameGraph({ open }: { open: OpenTrace }) {
   const view = useView();
   const { trace } = open;

@@ -29,12 +29,15 @@ export function hasErrors(trace: FoundTrace): boolean {
   return Object.values(trace.serviceStats ?? {}).some(({ errorCount }) => errorCount);
 }
 
-/** Whether a query asks only for failed spans. The cause says more than some of these, and a trace marks them anyway. */
+/**
+ * Whether a query asks only for failed spans. The cause is more informative than some of these, and the trace view
+ * marks them anyway.
+ */
 function onlyFailed(query: string): boolean {
   return stagesOf(query).columns.length === 0 && filterOf(query)?.map(conditionText).join() === conditionText(FAILED);
 }
 
-/** A link to a trace that marks in it what the search was for. */
+/** A link to a trace that highlights the search's matches in it. */
 export function traceLink(trace: FoundTrace, view: View, span?: string): string {
   const query = view.q ?? '';
   const filter = filterOf(query)?.length && !onlyFailed(query) ? stagesOf(query).spans : undefined;
@@ -46,9 +49,9 @@ interface Props {
   view: View;
   /** Ids of traces to be compared. */
   chosen?: string[];
-  /** Without it, none can be chosen. */
+  /** If absent, traces cannot be selected. */
   onChoose?(ids: string[]): void;
-  /** Called with the address of a link before it is followed. */
+  /** Called with the URL of a link before it is followed. */
   onOpen?(link: string): void;
 }
 
@@ -138,10 +141,13 @@ function Row({ trace, longest, view }: { trace: FoundTrace; longest: number; vie
   );
 }
 
-/** The spans that were searched for, with the values of the columns, and of what the query compares. Without columns, one span stands for all. */
+/**
+ * The matching spans, with the values of the columns and of the fields that the query compares. Without columns, one
+ * span represents all.
+ */
 function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
   const columns = stagesOf(view.q ?? '').columns.map(keyOf);
-  // What the query itself says is no news.
+  // Values that the query itself fixes are not shown.
   const equal = (filterOf(view.q ?? '') ?? []).filter(({ operator }) => operator === '=').map(({ field }) => keyOf(field));
   const known = ['name', 'service.name', 'status', 'nestedSetParent', ...columns, ...equal];
   return (trace.spanSets ?? []).map(({ spans = [], matched = 0, attributes = [] }) => (

@@ -9,11 +9,11 @@ const SLICES = 4;
 
 interface Props extends Chosen {
   density: Density;
-  /** What is counted: trace or span. */
+  /** The unit that is counted: trace or span. */
   noun: string;
 }
 
-/** How many spans start when and take how long. The darker, the more; the red part of a cell has errors. */
+/** Span counts by start time and duration. Darker cells have more spans; the red part of a cell has errors. */
 export function Heatmap({ density, noun, ...chosen }: Props) {
   const { times, durations, cells } = density;
   const most = Math.max(...cells.map(({ spans }) => spans));
@@ -66,7 +66,7 @@ function sum(cells: { spans: number; failed: number }[], what: 'spans' | 'failed
   return cells.reduce((total, cell) => total + cell[what], 0);
 }
 
-/** The same for those who do not see it, in fewer columns. */
+/** The same data for screen readers, in fewer columns. */
 function Table({ density: { times, durations, cells }, noun }: { density: Density; noun: string }) {
   const width = Math.ceil((times.length - 1) / SLICES);
   const slices = Array.from({ length: SLICES }, (_, i) => i * width).filter((column) => column < times.length - 1);

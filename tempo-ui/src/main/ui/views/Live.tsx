@@ -23,11 +23,11 @@ interface Beat {
 
 interface Arrived {
   shown: FoundTrace[];
-  /** What has come while the list stands still. */
+  /** Traces that arrived while the list is paused. */
   waiting: FoundTrace[];
-  /** New traces of each of the last answers. */
+  /** The new traces in each of the latest responses. */
   beats: Beat[];
-  /** Whether more came at once than were asked for. */
+  /** Whether more traces arrived at once than were requested. */
   tooMany: boolean;
 }
 
@@ -62,7 +62,7 @@ export function Live() {
         }
         setFailure(reason);
         if (reason instanceof ApiError && reason.status >= 400 && reason.status < 429) {
-          return; // asking again would not help
+          return; // a retry would not help
         }
       }
       timer = setTimeout(() => void look(), EVERY_MILLIS);
@@ -110,7 +110,7 @@ export function Live() {
   );
 }
 
-/** A trace that got more spans stays where it is. */
+/** A trace that received more spans keeps its position. */
 function merged(old: Arrived, traces: FoundTrace[], first: boolean, paused: boolean): Arrived {
   const latest = new Map(traces.map((trace) => [trace.traceID, trace]));
   const known = new Set([...old.shown, ...old.waiting].map(({ traceID }) => traceID));

@@ -17,7 +17,7 @@ const PACKED_GAP = 48;
 const MARGIN = 20;
 const LABEL = 16;
 const CHARACTER = 6.5;
-// Where arrows to different places are apart.
+// The point along an arrow where arrows to different targets have separated.
 const NEAR_END = 0.78;
 
 interface Point {
@@ -60,9 +60,9 @@ export function MapPicture({ places, calls, view }: { places: Place[]; calls: Ca
       { x: left(to.column) + (back ? WIDTH : 0), y: middle(to.row) },
     ];
     const [a, b] = [points.at(-2)!, points.at(-1)!];
-    // In a grid, the figures of calls to the chosen service stand at their callers.
+    // In a grid, the figures of calls to the selected service are shown at their callers.
     const label = alongCurve(a, b, packed && call.to === near ? 1 - NEAR_END : NEAR_END);
-    // Not over the place that the arrow leads to.
+    // Keeps the label off the arrow's target.
     const half = figuresOf(call).width / 2 + 12;
     return { call, points, label: { ...label, x: back ? Math.max(label.x, b.x + half) : Math.min(label.x, b.x - half), column: b.x } };
   });
@@ -159,14 +159,14 @@ function curve([first, ...rest]: Point[]): string {
   }, `M${last.x} ${last.y}`);
 }
 
-/** A point of the curve between two, at a part of its way. */
+/** The point at a fraction of the curve between two points. */
 function alongCurve(a: Point, b: Point, t: number): Point {
   const half = (b.x - a.x) / 2;
   const [one, two, three] = [3 * (1 - t) ** 2 * t, 3 * (1 - t) * t ** 2, t ** 3];
   return { x: (1 - t) ** 3 * a.x + one * (a.x + half) + two * (b.x - half) + three * b.x, y: a.y + (two + three) * (b.y - a.y) };
 }
 
-/** Moves labels that would cover each other apart. */
+/** Moves overlapping labels apart. */
 function apart(labels: (Point & { column: number })[]): void {
   const columns = new Map<number, Point[]>();
   labels.forEach((label) => columns.set(label.column, [...(columns.get(label.column) ?? []), label]));

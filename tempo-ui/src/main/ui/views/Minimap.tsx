@@ -7,7 +7,7 @@ import { change } from '../state/url';
 import { ABSENT, ERROR, serviceOf, type Trace } from '../trace/model';
 import type { Window } from './SpanTree';
 
-/** Among more spans, failed ones are drawn larger. */
+/** Above this number of spans, failed ones are drawn larger. */
 const FEW = 100;
 const LEAST_DRAG = 0.005;
 /** More lines would hide each other. */
@@ -17,7 +17,7 @@ interface Props {
   trace: Trace;
   errors: ArrayLike<number>;
   window: Window;
-  /** Gets the element that marks the rows in view. */
+  /** Receives the element that marks the rows in view. */
   inView: RefObject<HTMLElement>;
   children: ComponentChildren;
 }
@@ -72,7 +72,7 @@ export function Minimap({ trace, errors, window, inView, children }: Props) {
   );
 }
 
-/** A line for each span, drawn service by service; of many spans for some, and for those that failed. */
+/** A line for each span, drawn service by service; in large traces only for a sample and for the failed spans. */
 function Drawing({ trace, errors, whole }: { trace: Trace; errors: ArrayLike<number>; whole: number }) {
   const lines = new Map<string, string[]>();
   const draw = (place: number, key: string) => {

@@ -15,7 +15,7 @@ const REACHES_BACK = 7 * 86400;
 const DAY = 86400;
 const LOOK_AGAIN_MILLIS = 2000;
 
-/** Times are those of a newest trace, in unix milliseconds. */
+/** Times are those of the newest trace, in unix milliseconds. */
 type Reason = { kind: 'no spans' } | { kind: 'none then'; newest: number } | { kind: 'none match'; conditions: Condition[]; variants: string[]; last?: number };
 
 async function newestOf(query: string, range: Range, signal: AbortSignal): Promise<number | undefined> {
@@ -31,7 +31,7 @@ async function variantsThatMatch(query: string, range: Range, signal: AbortSigna
   return variants.filter((_, i) => found[i] !== undefined).map((spans) => written({ ...stagesOf(query), spans }));
 }
 
-/** Which conditions keep a query from finding anything: each of them alone is one too many. */
+/** The conditions that keep a query from finding anything: removing any one of them gives results. */
 async function tooMany(query: string, range: Range, signal: AbortSignal): Promise<Condition[]> {
   const conditions = filterOf(query) ?? [];
   const others = conditions.length > 1 ? conditions.map((left) => queryOf(conditions.filter((one) => one !== left))) : [];
@@ -137,7 +137,7 @@ function hourAround(millis: number, view: View): string {
 
 function FirstSpan() {
   const endpoint = `http://${location.hostname}:4318`;
-  // The tenant comes from the address, and ends up in a shell.
+  // The tenant comes from the URL, and ends up in a shell command.
   const tenant = currentView().tenant?.replace(/[^\w.-].*/s, '');
   const [one] = useState(() => oneSpan(endpoint, tenant));
   const variables = [`EXPORTER_OTLP_ENDPOINT=${endpoint}`, 'EXPORTER_OTLP_PROTOCOL=http/protobuf', ...(tenant ? [`EXPORTER_OTLP_HEADERS=X-Scope-OrgID=${tenant}`] : []), 'METRICS_EXPORTER=none', 'LOGS_EXPORTER=none'];

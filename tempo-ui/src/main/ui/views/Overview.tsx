@@ -12,14 +12,17 @@ import { Scatter } from './Scatter';
 
 const TRACE_DURATION = 'trace:duration';
 
-/** What a search counts: traces unless its query asks for certain spans. The queries select one span for each, and for each failed one. */
+/**
+ * The unit that a search counts: traces, unless its query asks for specific spans. The queries select one span for
+ * each, and for each failed one.
+ */
 export function countedBy(query: string): { noun: 'trace' | 'span'; all: string; failed: string } {
   const spans = selecting(query);
   const failed = narrowed(spans, FAILED);
   return wantsTraces(spans) ? { noun: 'trace', all: alsoWith(spans, ONE_PER_TRACE), failed: inTracesOf(failed, ONE_PER_TRACE) } : { noun: 'span', all: spans, failed };
 }
 
-/** A picture of all that matches by time and duration: each trace if all are listed, else how many there are. */
+/** A chart of all matches by time and duration: each trace if all are listed, else a heatmap of counts. */
 export function Overview({ traces, more, range, view }: { traces: FoundTrace[]; more: boolean; range: Range; view: View }) {
   const counted = countedBy(view.q ?? '');
   const field = counted.noun === 'trace' ? TRACE_DURATION : 'duration';

@@ -92,7 +92,7 @@ export function Page() {
         </button>
       </header>
       <main class={page} tabIndex={-1}>
-        {/* Where nothing is as large as a heading. */}
+        {/* A hidden heading for the views that have no visible one. */}
         {['search', 'errors', 'explore', 'map', 'live'].includes(page) && <h1 class="unseen">{LINKS.find(([name]) => name === page)?.[1]}</h1>}
         {page === 'trace' ? <TraceView key={view.id} /> : <Shown />}
       </main>

@@ -18,14 +18,14 @@ import { RangeField } from './RangeField';
 interface Props {
   view: View;
   action: string;
-  /** Why the view has no answer, if it leaves it to this field to say so, beside the part that is to blame. */
+  /** The view's error, if the view lets this field show it beside the offending part of the query. */
   failure?: unknown;
-  /** Whether the view is about no time that could be chosen. */
+  /** Whether the view has no selectable time range. */
   timeless?: boolean;
   onAgain(): void;
 }
 
-/** The query and the time that a view is about. */
+/** The query and time range of a view. */
 export function QueryBar({ view, action, failure, timeless = false, onAgain }: Props) {
   const query = view.q ?? '';
   const [draft, setDraft] = useState(query);

@@ -6,7 +6,7 @@ import { calculates, stagesOf } from '../query/stages';
 import { useAnswer } from '../state/answer';
 import type { Range } from '../state/range';
 
-/** What a metrics query computes, over time. */
+/** A chart of the result of a metrics query. */
 export function QueryChart({ query, range }: { query: string; range: Range }) {
   const { value, failure } = useAnswer(async (signal) => {
     const covered = await measurable(range);

@@ -14,7 +14,7 @@ const LENGTHS: Record<string, string> = {
   '7d': 'Last 7 days',
 };
 
-/** The time to search: up to now, or from one time to another. */
+/** The time range to search: relative to now, or absolute. */
 export function RangeField({ view }: { view: View }) {
   const fixed = Boolean(view.start && view.end);
   const [choosing, setChoosing] = useState(false);
@@ -65,7 +65,7 @@ export function RangeField({ view }: { view: View }) {
   );
 }
 
-/** A time as the field writes it, in the zone of the other times. */
+/** Formats a time for the field, in the same zone as the other times. */
 function fieldText(seconds: number): string {
   return new Date(seconds * 1000 + zoneOffset(seconds * 1000)).toISOString().slice(0, 19);
 }

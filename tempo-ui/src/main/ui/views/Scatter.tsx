@@ -9,7 +9,10 @@ import { SelectionMenu, type Chosen } from './SelectionMenu';
 
 const COLUMNS = 60;
 
-/** Found traces by time and duration: slow ones are high, failed ones are red diamonds. The list below says the same in words. */
+/**
+ * Found traces by time and duration: slow ones are high, failed ones are red diamonds. The list below has the same data
+ * as text.
+ */
 export function Scatter({ traces, view, ...chosen }: { traces: FoundTrace[]; view: View } & Chosen) {
   const dots = traces.map((trace) => ({
     trace,
@@ -18,7 +21,7 @@ export function Scatter({ traces, view, ...chosen }: { traces: FoundTrace[]; vie
     failed: hasErrors(trace),
   }));
   const starts = dots.map(({ at }) => at);
-  // They can be from a small part of the time that was searched.
+  // The traces may come from a small part of the searched range.
   const [first, last] = [Math.min(...starts), Math.max(...starts)];
   const margin = Math.max(500, (last - first) * 0.03);
   // Columns are whole seconds, as the ranges of searches are.

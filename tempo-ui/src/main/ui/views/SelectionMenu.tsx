@@ -6,7 +6,7 @@ import { linkTo, type View } from '../state/url';
 /** Where a selection was made. */
 export interface Chosen {
   view: View;
-  /** The field whose values stand one above the other. */
+  /** The field on the vertical axis. */
   field: string;
 }
 
@@ -17,7 +17,7 @@ interface Props extends Chosen {
   noun: string;
 }
 
-/** What a selected part of a chart has, and ways on. */
+/** A summary of the selected part of a chart, and follow-up actions. */
 export function SelectionMenu({ view, field, selection, spans, failed, noun }: Props) {
   const times = { since: undefined, start: String(Math.floor(selection.from / 1000)), end: String(Math.ceil(selection.to / 1000)) };
   const filter = queryOf(durationConditions(field, selection)) || '{ }';

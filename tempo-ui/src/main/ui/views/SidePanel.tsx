@@ -7,7 +7,10 @@ import { currentSettings, prefer } from '../state/settings';
 const NARROWEST = 320;
 const STEP = 40;
 
-/** What there is to say about a row, beside the others; on narrow screens above them. Its edge can be dragged, or moved with the arrow keys. */
+/**
+ * The details of a row, beside the rows, or above them on narrow screens. Its edge can be dragged, or moved with the
+ * arrow keys.
+ */
 export function SidePanel({ label, title, children, onClose }: { label: string; title: string; children: ComponentChildren; onClose(): void }) {
   const panel = useRef<HTMLElement>(null);
   const [wanted, setWanted] = useState(currentSettings().panel || innerWidth * 0.36);
@@ -19,7 +22,7 @@ export function SidePanel({ label, title, children, onClose }: { label: string; 
     if (getComputedStyle(panel.current!).position === 'fixed') {
       panel.current!.focus();
     }
-    // The keys that somebody used here go on with the rows.
+    // If the panel had the keyboard focus, it returns to the rows.
     return () => void (panel.current?.contains(document.activeElement) && rows?.focus());
   }, []);
   return (

@@ -4,7 +4,7 @@ import { currentView } from '../state/url';
 import { endOf, idOf, nameOf, serviceOf, type Trace } from '../trace/model';
 import type { Details } from '../trace/otlp';
 
-/** Links from a span to other tools, as the server's configuration has them; only those of which the span has all fields. */
+/** Links from a span to other tools, from the server's configuration; only those for which the span has all fields. */
 export function SpanLinks({ trace, place, details }: { trace: Trace; place: number; details: Details }) {
   const links = useLinks().flatMap(({ title, url }) => {
     const parts = url.split(/\{([^{}]+)\}/).map((part, i) => (i % 2 === 0 ? part : fieldOf(trace, place, details, part.trim())));

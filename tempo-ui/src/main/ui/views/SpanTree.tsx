@@ -15,9 +15,9 @@ export interface Window {
 
 /** A row: a span, or a run of equal ones. */
 export interface SpanRow {
-  /** Of the span, or the first of the run. */
+  /** The position of the span, or of the first span of the run. */
   place: number;
-  /** The place after all that the row stands for, which is more than a span if it is folded. */
+  /** The position after all spans that the row represents, which is more than one if it is folded. */
   end: number;
   /** The index of the run; -1 for a span. */
   run: number;
@@ -28,23 +28,23 @@ interface Props {
   rows: Rows;
   folding: Folding;
   window: Window;
-  /** What the second column has; the first is a tree of names. */
+  /** The content of the second column; the first is a tree of names. */
   title: string;
-  /** The place of the span whose details are shown; -1 if there is none. */
+  /** The position of the span whose details are shown; -1 if there is none. */
   selected: number;
-  /** The place to begin with where none is selected. */
+  /** The initial position if no span is selected. */
   first: number | undefined;
   onSelect(place: number): void;
   /** Folds or unfolds the span or run of a row. */
   onTurn(row: number): void;
-  /** Classes of a row, and what stands behind its name. */
+  /** The CSS classes of a row, and the content after its name. */
   stateOf(row: SpanRow): string;
   marksOf(row: SpanRow): ComponentChildren;
-  /** Draws a row's times; `label` is how much of the width a text takes, in percent. */
+  /** Draws a row's times; `label` is a label's share of the width, in percent. */
   timesOf(row: SpanRow, label: number): ComponentChildren;
   /** An element whose `--from` and `--to` are set to the part of the spans that is in view, from 0 to 1. */
   inView?: RefObject<HTMLElement>;
-  /** What the three functions depend on besides the trace and the window. */
+  /** The dependencies of the three functions, besides the trace and the window. */
   causes: unknown[];
 }
 
@@ -52,11 +52,11 @@ const ROW = 28; // pixels, as in the style sheet
 const MOST_ANCESTORS = 6;
 const BEYOND = 8; // rows
 const LABEL = 62; // pixels
-const DEEPEST = 24; // levels that are told apart
+const DEEPEST = 24; // levels with distinct indentation
 /** Pixels. Browsers limit the height of a page; above, the scroll bar is scaled. */
 const TALLEST = 500_000 * ROW;
 
-/** Spans as a tree with their times. Only the rows in view exist in the page. */
+/** Spans as a tree with their times. Only the visible rows are in the DOM. */
 export function SpanTree(props: Props) {
   const { trace, rows, folding, window, selected, first, onSelect, onTurn } = props;
   const scroller = useRef<HTMLDivElement>(null);
@@ -66,19 +66,19 @@ export function SpanTree(props: Props) {
   useEffect(() => {
     const observer = new ResizeObserver(([entry]) => entry && setSize(entry.contentRect));
     observer.observe(scroller.current!);
-    // The link that led here is gone; the keys should work at once.
+    // The link that led here no longer exists; take the focus so that the keys work at once.
     if (document.activeElement === document.body || document.activeElement?.tagName === 'MAIN') {
       scroller.current!.focus({ preventScroll: true });
     }
     return () => observer.disconnect();
   }, []);
 
-  const room = height - ROW; // below the times
+  const room = height - ROW; // below the time axis
   const whole = rows.place.length * ROW;
   const tall = Math.min(whole, TALLEST);
   const scale = whole > tall ? (whole - room) / (tall - room) : 1;
   const current = useMemo(() => {
-    // A number below zero is a run, and not "none".
+    // A negative number is a run, not "none".
     const row = cursor ?? (selected < 0 ? undefined : selected);
     return row !== undefined ? rows.place.indexOf(row) : rowWith(trace, rows, first ?? 0);
   }, [rows, cursor, selected, first]);
@@ -96,7 +96,7 @@ export function SpanTree(props: Props) {
   }, [first]);
   useLayoutEffect(() => {
     if (current < 0 || (current === 0 && top === 0)) {
-      return; // to ask how far it is scrolled would lay out the page once more
+      return; // reading the scroll position would force another layout
     }
     const from = scroller.current!.scrollTop * scale;
     if (current * ROW < from || (current + 1) * ROW > from + room) {
@@ -139,7 +139,7 @@ export function SpanTree(props: Props) {
   const label = Math.min(45, (100 * LABEL) / (width / 2));
   const begin = Math.max(0, Math.floor((top * scale) / ROW) - BEYOND);
   const end = Math.min(rows.place.length, Math.ceil((top * scale + height) / ROW) + BEYOND);
-  // Rows that stay in view while others come are not drawn again.
+  // Rows that stay in view during scrolling are not rendered again.
   const drawn = useMemo(() => new Map<number, VNode>(), [trace, rows, folding, window, selected, current, label, ...props.causes]);
   for (let at = begin; at < end; at++) {
     if (!drawn.has(at)) {
@@ -194,7 +194,7 @@ export function SpanTree(props: Props) {
   );
 }
 
-/** The names of the nearest spans above one, which have been scrolled out of view. */
+/** The names of a span's nearest ancestors that have been scrolled out of view. */
 function ancestorsOf(trace: Trace, place: number): string {
   const names: string[] = [];
   for (let up = trace.parent[place] ?? -1; up >= 0 && names.length < MOST_ANCESTORS; up = trace.parent[up]!) {

@@ -9,7 +9,7 @@ import { BY, type Group } from '../trace/statistics';
 
 const SHOWN = 300;
 
-/** Where the time of a trace went, by service or any other field. */
+/** The time of a trace, broken down by service or any other field. */
 export function Statistics({ open }: { open: OpenTrace }) {
   const view = useView();
   const by = view.by ?? 'service';

@@ -19,7 +19,7 @@ interface Report {
   disks: ServerSettings['disks'];
 }
 
-/** As `/status/peers` gives them. */
+/** As returned by `/status/peers`. */
 interface Peers {
   problem?: string;
   instances: { name: string; address: string; state: string; log: string; version: string; problem: string }[];
@@ -42,7 +42,7 @@ async function report(): Promise<Report> {
     text('status/services'),
     ask('settings').then((response) => response.json() as Promise<ServerSettings>),
   ]);
-  // A heading, the names of the columns, then a row for each part; columns are apart by two blanks or more.
+  // A heading, the column names, then a row for each part; columns are separated by two or more spaces.
   const rows = services.trim().split('\n').slice(2);
   const parts = rows.map((row) => row.trim().split(/\s{2,}/)).map(([name = '', state = '', reason = '']): Report['parts'][0] => [name, state, reason]);
   const peers = parts.some(([name]) => name === 'peers') ? await askStatus<Peers>('peers') : undefined;
@@ -79,7 +79,7 @@ function Instances({ peers }: { peers: Peers }) {
   );
 }
 
-/** Whether the server is well, and how it is configured. */
+/** The server's health and configuration. */
 export function Status() {
   const view = useView();
   const mode = view.config ?? 'diff';

@@ -19,7 +19,7 @@ interface Props {
   onError(): void;
 }
 
-/** What a trace is, and what can be done with the whole of it. */
+/** The summary of a trace, and the actions on the whole trace. */
 export function TraceHeading({ open, errors, added, genAi, onError }: Props) {
   const view = useView();
   const { trace } = open;
@@ -82,7 +82,7 @@ export function TraceHeading({ open, errors, added, genAi, onError }: Props) {
   );
 }
 
-/** The place of the first span that has been received: the root if it has. */
+/** The position of the first span that has been received: the root, if it has been. */
 export function firstReceived(trace: Trace): number {
   const root = trace.status.findIndex((status, place) => status !== ABSENT && trace.parent[place]! < 0);
   return root >= 0 ? root : Math.min(1, trace.count - 1);

@@ -81,14 +81,14 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
   const window = useMemo(() => windowOf(view.zoom, trace.duration), [trace, view.zoom]);
   const errors = useMemo(() => errorsIn(trace), [trace]);
   const cause = useMemo(() => causeIn(trace, errors), [trace]);
-  // The rows do not wait for these, and do without them if they cannot be read.
+  // The rows do not wait for the annotations, and render without them if they cannot be read.
   const { value: annotated } = useAnswer(async () => ({ trace, annotations: await open.annotations() }), [open]);
   const annotations = annotated?.trace === trace ? annotated.annotations : undefined;
   const inView = useRef<HTMLElement>(null);
 
   const select = (place: number) => change(place < 0 ? { span: undefined } : { span: idOf(trace, place), tab: undefined }, true);
   const step = (among: Int32Array, forward: boolean) => {
-    // Not what was drawn last: keys can come faster than the page is drawn.
+    // Read from the URL, not from the last render: key presses can be faster than rendering.
     const now = placeOf(trace, currentView().span);
     const next = forward ? (among.find((i) => i > now) ?? among[0]) : (among.findLast((i) => i < now) ?? among.at(-1));
     if (next !== undefined) {
@@ -190,7 +190,7 @@ function CauseOfTrace({ open, place, onClick }: { open: OpenTrace; place: number
 
 const LEVELS = [1, 2, 3, 4, 5];
 
-/** What the waterfall shows of the trace. */
+/** The part of the trace that the waterfall shows. */
 function Choices({ folding, path, clocks }: { folding: Folding; path: boolean; clocks: boolean }) {
   const view = useView();
   return (
@@ -216,7 +216,7 @@ function Choices({ folding, path, clocks }: { folding: Folding; path: boolean; c
 
 const MOST_MOVES = 4;
 
-/** What has to be known to read the trace: what is missing, and what was changed. */
+/** Notices about the trace: missing parts, and adjustments that were made. */
 function notesOn({ trace, moves }: OpenTrace): string[] {
   const notes: string[] = [];
   if (trace.partial) {
@@ -234,7 +234,7 @@ function notesOn({ trace, moves }: OpenTrace): string[] {
   return notes;
 }
 
-/** The part of the time that is shown, written as `FROM-TO` in nanoseconds. */
+/** The visible time window, written as `FROM-TO` in nanoseconds. */
 function windowOf(zoom: string | undefined, whole: number): Window {
   const [from, to] = (zoom ?? '').split('-').map(Number);
   return from !== undefined && to !== undefined && from >= 0 && to > from ? { from, to } : { from: 0, to: Math.max(1, whole) };

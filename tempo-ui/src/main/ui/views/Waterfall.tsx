@@ -14,14 +14,14 @@ interface Props {
   rows: Rows;
   folding: Folding;
   window: Window;
-  /** The place of the span whose details are shown; -1 if there is none. */
+  /** The position of the span whose details are shown; -1 if there is none. */
   selected: number;
-  /** Places, ascending. */
+  /** Span positions, ascending. */
   matches: ArrayLike<number>;
   errors: ArrayLike<number>;
   annotations: Annotations | undefined;
   inView: RefObject<HTMLElement>;
-  /** Whether to mark what the trace waited for. */
+  /** Whether to mark the critical path. */
   path: boolean;
   onSelect(place: number): void;
   /** Folds or unfolds the span or run of a row. */
@@ -31,7 +31,7 @@ interface Props {
 /** The spans of a trace with a bar for the time that each took. */
 export function Waterfall(props: Props) {
   const { trace, window, matches, errors, annotations, path } = props;
-  // What is folded away still counts.
+  // Folded spans are counted too.
   const countOf = (places: ArrayLike<number>, { place, end }: SpanRow) => positionIn(places, end) - positionIn(places, place);
   return (
     <SpanTree
@@ -65,7 +65,7 @@ function Errors({ errors }: { errors: number }) {
   );
 }
 
-/** What a span did or why it failed. In a large trace, only the number of its events is known. */
+/** A span's annotation or failure message. In a large trace, only the number of its events is known. */
 function About({ annotation, events }: { annotation: Annotation | undefined; events: number }) {
   const text = visible(annotation ? annotation.failure || annotation.about : events > 0 ? `◆ ${count(events, 'event')}` : '');
   return text === '' ? null : (
@@ -80,7 +80,7 @@ function EventMark({ window, name, at }: { window: Window; name: string; at: num
   return left < 0 || left > 100 ? null : <i class="mark" role="img" aria-label={`Event ${visible(name)}`} title={visible(name)} style={{ left: `${left}%` }} />;
 }
 
-/** What is outside of the span above is hatched. */
+/** The part outside the parent span is hatched. */
 function SpanBar({ trace, window, place, label }: { trace: Trace; window: Window; place: number; label: number }) {
   const [from, to] = [trace.from[place]!, endOf(trace, place)];
   const above = trace.parent[place]!;
@@ -114,7 +114,7 @@ function RunBars({ trace, window, run, label }: { trace: Trace; window: Window; 
   );
 }
 
-/** Where the trace waited for the spans of a row. */
+/** The critical path segments of a row's spans. */
 function Waits({ trace: { path }, window, row }: { trace: Trace; window: Window; row: SpanRow }) {
   const first = positionIn(path.place, row.place);
   const end = positionIn(path.place, row.end);

@@ -18,9 +18,9 @@ export interface Call {
   to: string;
   count: number;
   failed: number;
-  /** 95% of the calls take at most so many seconds. */
+  /** The 95th percentile of the calls' duration, in seconds. */
   p95: number;
-  /** What the spans of these calls have. */
+  /** The conditions that select the spans of these calls. */
   spans: Condition[];
 }
 
@@ -38,7 +38,7 @@ const DATABASE = `${OUTSIDE} && (${SYSTEMS.map((name) => `${name} != nil`).join(
 const ADDRESS = 'span.server.address';
 const OTHER = `${OUTSIDE} && ${SYSTEMS.map((name) => `${name} = nil`).join(' && ')} && ${ADDRESS} != nil`;
 
-/** SDKs send every five seconds. Until the server's span has arrived, a call looks like one to the outside. */
+/** SDKs export every five seconds. Until the server's span has arrived, a call looks like an external one. */
 const UNDER_WAY_SECONDS = 15;
 
 const absent = (field: string): Condition => ({ field, operator: '=', value: 'nil' });

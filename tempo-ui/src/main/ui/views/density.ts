@@ -1,7 +1,7 @@
 import { labelOf, occupied, seriesOf, stepOf, type Series } from '../api/metrics';
 import type { Range } from '../state/range';
 
-/** How many spans start when and take how long. */
+/** Span counts by start time and duration. */
 export interface Density {
   /** The edges of columns in unix milliseconds, ascending. */
   times: number[];
@@ -74,7 +74,7 @@ export function cellsOf(all: Series[], failed: Series[], range: Range, step: num
   };
 }
 
-/** Edges of rows from one power of two to another, and of some around them if that is few. */
+/** Row edges from one power of two to another, extended on both sides if there are few. */
 export function rowsFor(least: number, most: number): number[] {
   const lowest = least - Math.max(0, Math.ceil((FEWEST_ROWS - (most - least)) / 2));
   return Array.from({ length: Math.max(FEWEST_ROWS, most - lowest) + 1 }, (_, i) => 2 ** (lowest + i));

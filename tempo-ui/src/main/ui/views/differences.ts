@@ -2,10 +2,10 @@ import { labelLiteral, labelOf, type Series } from '../api/metrics';
 import { fieldName } from '../api/tags';
 import { textOf } from '../api/values';
 
-/** A value of a field, and how many of all selected and of all other spans have it, from 0 to 1. */
+/** A value of a field, and its share among the selected and among the other spans, from 0 to 1. */
 export interface Share {
   text: string;
-  /** As TraceQL writes it; undefined for what cannot be compared. */
+  /** In TraceQL syntax; undefined for values that cannot be compared. */
   literal?: string;
   selected: number;
   others: number;
@@ -13,9 +13,9 @@ export interface Share {
 
 export interface Difference {
   field: string;
-  /** How far the values' shares differ: from 0, as many of each, to 1, no value in common. */
+  /** How far the values' shares differ: from 0 (equal shares) to 1 (no value in common). */
   distance: number;
-  /** The same, but only the part that is unlikely to be chance. */
+  /** The same, but only the statistically significant part. */
   evidence: number;
   values: Share[];
   /** Whether a side has more values than are listed. A share of 0 then only means that the value is rare. */
@@ -32,7 +32,7 @@ const NEGLIGIBLE = 0.02;
 /** For a confidence of 95%, one-sided. */
 const Z = 1.645;
 
-/** What `compare` answers, by field, those first that differ most. */
+/** The result of `compare` by field, largest difference first. */
 export function comparisonOf(series: Series[]): Comparison {
   const fields = new Map<string, { totals: Record<string, number>; values: Map<string, Share> }>();
   for (const one of series) {
@@ -54,7 +54,7 @@ export function comparisonOf(series: Series[]): Comparison {
     field.values.set(literal ?? text, share);
     share[meta === 'selection' ? 'selected' : 'others'] += count;
   }
-  // Fields that all spans have tell how many there are.
+  // The span totals come from fields that all spans have.
   const most = (total: string) => Math.max(0, ...[...fields.values()].map(({ totals }) => totals[total] ?? 0));
   const [selected, others] = [most('selection_total'), most('baseline_total')];
   const differences = [...fields].map(([key, { totals, values }]): Difference => {
@@ -67,20 +67,23 @@ export function comparisonOf(series: Series[]): Comparison {
       distance: (absent + shares.reduce((sum, share) => sum + Math.abs(share.selected - share.others), 0)) / 2,
       evidence: [...shares, missing].reduce((sum, share) => sum + excess(share, selected, others), 0),
       hasMore: { selected: listed('selected') < (totals.selection_total ?? 0), others: listed('others') < (totals.baseline_total ?? 0) },
-      // What is typical of the selected ones comes first.
+      // Values typical of the selected spans come first.
       values: shares.sort((a, b) => b.selected - b.others - (a.selected - a.others)),
     };
   });
   return { selected, others, differences: differences.filter(({ distance }) => distance > NEGLIGIBLE).sort((a, b) => b.evidence - a.evidence || b.distance - a.distance) };
 }
 
-/** By how much a value is at least more frequent among the selected spans. Without this, ids and ports would differ most. */
+/**
+ * A lower bound on how much more frequent a value is among the selected spans. Without it, ids and ports would differ
+ * most.
+ */
 function excess(share: { selected: number; others: number }, selected: number, others: number): number {
   const least = wilsonBound(share.selected, selected, -Z) - wilsonBound(share.others, others, Z);
   return least > NEGLIGIBLE ? least : 0;
 }
 
-/** An end of Wilson's score interval for a share that was seen in a sample. */
+/** A bound of the Wilson score interval for a share observed in a sample. */
 function wilsonBound(share: number, size: number, z: number): number {
   const n = Math.max(1, size);
   return (share + (z * z) / (2 * n) + z * Math.sqrt((share * (1 - share)) / n + (z * z) / (4 * n * n))) / (1 + (z * z) / n);

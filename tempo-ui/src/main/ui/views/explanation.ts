@@ -4,7 +4,7 @@ import { tokenize } from '../query/tokens';
 import type { Range } from '../state/range';
 import { comparisonOf, type Comparison, type Difference } from './differences';
 
-/** Spans that do the same: those of a service with one name and kind, and for clients with one server. */
+/** An operation: the spans of a service with one name and kind, and for clients with one server. */
 export interface Operation {
   service: string;
   name: string;
@@ -20,7 +20,7 @@ export interface Finding extends Difference {
   /** How many spans were compared. */
   selected: number;
   others: number;
-  /** Findings that say the same. */
+  /** Equivalent findings. */
   duplicates: Finding[];
 }
 
@@ -45,7 +45,7 @@ export interface Question {
 }
 
 export const MOST_OPERATIONS = 8;
-/** A value that is not among so many of a side's most frequent ones has a share of at most 2%. */
+/** A value that is not among this many most frequent values of a side has a share of at most 2%. */
 const MOST_VALUES = 50;
 const SERVICE = 'resource.service.name';
 const SERVERS = ['span.server.address', 'span.net.peer.name'];
@@ -53,8 +53,8 @@ const SERVERS = ['span.server.address', 'span.net.peer.name'];
 const OUTCOME = /status|error|exception|response|childCount|^event[:.]/i;
 
 /**
- * Compares selected spans with the others of the same operation. Among all spans, the name and whatever comes with it would differ most, which the
- * user knows already.
+ * Compares selected spans with the others of the same operation. Among all spans, the name and the fields correlated
+ * with it would differ most, which the user already knows.
  */
 export async function explain({ spans, selection, part, overall }: Question, range: Range, signal: AbortSignal): Promise<Explanation> {
   const times = part ? `, ${part.start}000000000, ${part.end}000000000` : '';

@@ -5,7 +5,7 @@ export interface Arrow {
 }
 
 export interface Layout {
-  /** Column, from 0, and place in it, in rows from the top; also between two. */
+  /** The column, from 0, and the position in it, in rows from the top; may be fractional. */
   nodes: Map<string, { column: number; row: number }>;
   /** For each arrow, the rows that it passes in the columns between its ends. */
   bends: Map<Arrow, { column: number; row: number }[]>;
@@ -37,7 +37,7 @@ export function layOut(names: string[], arrows: Arrow[]): Layout {
   const columns: Point[][] = [];
   points.forEach((point) => (columns[point.column] ??= []).push(point));
   for (const { arrow, from, to } of forward) {
-    // A long arrow has a place of its own in each column that it passes.
+    // A long arrow has a dummy node in each column that it passes.
     const between: Point[] = [];
     let last = points.get(from)!;
     for (let at = last.column + 1; at < column.get(to)!; at++) {
@@ -72,7 +72,7 @@ interface Directed {
   to: string;
 }
 
-/** Turns the arrows around that lead back to where they came from. */
+/** Reverses the arrows that close a cycle. */
 function withoutCycles(keys: string[], arrows: Arrow[]): Directed[] {
   const outgoing = new Map<string, Arrow[]>();
   arrows.forEach((arrow) => outgoing.set(arrow.from, [...(outgoing.get(arrow.from) ?? []), arrow]));
@@ -108,7 +108,7 @@ function columnsOf(keys: string[], arrows: Directed[]): Map<string, number> {
   return column;
 }
 
-/** Sorts each column by where its neighbours are, from both sides in turn. */
+/** Sorts each column by the positions of its neighbours, sweeping from both sides in turn. */
 function order(columns: Point[][]): void {
   columns.forEach((points) => points.forEach((point, i) => (point.row = i)));
   for (let sweep = 0; sweep < SWEEPS; sweep++) {
@@ -121,7 +121,7 @@ function order(columns: Point[][]): void {
   }
 }
 
-/** Moves nodes level with their neighbours, as far as the order and the distance between them allow. Gives how many rows there are. */
+/** Aligns nodes with their neighbours, as far as their order and spacing allow. Returns the number of rows. */
 function place(columns: Point[][]): number {
   const most = Math.max(1, ...columns.map((points) => points.length));
   columns.forEach((points) => points.forEach((point) => (point.row += (most - points.length) / 2)));
@@ -131,7 +131,7 @@ function place(columns: Point[][]): number {
       for (let i = 1; i < points.length; i++) {
         points[i]!.row = Math.max(points[i]!.row, points[i - 1]!.row + 1);
       }
-      // What was pushed down too far goes back up by half.
+      // Nodes that were pushed down too far move back up by half.
       const excess = Math.max(0, (points.at(-1)?.row ?? 0) - (most - 1));
       points.forEach((point) => (point.row -= excess));
     }
@@ -156,8 +156,8 @@ function middle(points: Point[]): number | undefined {
 const ROWS_PER_COLUMN = 2;
 
 /**
- * A grid for graphs that are too large for layers. Nodes are ordered by their distance from those that nothing calls; each distance begins a new
- * column unless that would make the grid too wide. Arrows have no bends.
+ * A grid for graphs that are too large for layers. Nodes are ordered by their distance from the nodes without callers;
+ * each distance begins a new column unless that would make the grid too wide. Arrows have no bends.
  */
 export function pack(names: string[], arrows: Arrow[]): Layout {
   const keys = [...names].sort();

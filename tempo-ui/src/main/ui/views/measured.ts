@@ -10,12 +10,12 @@ export const REQUESTS = 'kind = server || kind = consumer || nestedSetParent < 0
 /** Selects exactly one span of each trace: the root, or if that is missing the first span below it. */
 export const ONE_PER_TRACE = 'nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = "" && trace:rootService = "")';
 
-/** A query up to where it measures or has hints: what selects the spans. */
+/** The span filter of a query: the part before its metrics stage or hints. */
 export function selecting(query: string): string {
   return stagesOf(query).spans || '{ }';
 }
 
-/** The spans of a query that also fulfil an expression. */
+/** The spans of a query that also match an expression. */
 export function alsoWith(query: string, expression: string): string {
   return narrowed(selecting(query), { field: '', operator: '', value: `(${expression})` });
 }
@@ -24,7 +24,10 @@ export function hasPipe(query: string): boolean {
   return tokenize(query).some(({ text }) => text === '|');
 }
 
-/** The spans that fulfil an expression, anywhere in the traces that a query finds. After a pipeline, TraceQL can only reach its own spans. */
+/**
+ * The spans that match an expression, anywhere in the traces that a query finds. After a pipeline, TraceQL can only
+ * reach the pipeline's own spans.
+ */
 export function inTracesOf(query: string, expression: string): string {
   const [spans, filter] = [selecting(query), `{ ${expression} }`];
   if (/^\{\s*\}$/.test(spans) || spans === filter) {

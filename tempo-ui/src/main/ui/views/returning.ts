@@ -24,7 +24,7 @@ export function returnToResults(): void {
   returning = true;
 }
 
-/** The results to restore, if the user has gone back to them; any other way leads to a new search. */
+/** The results to restore if the user has gone back to them; any other navigation starts a new search. */
 export function takeResults(): Left | undefined {
   const sorted = (address: string) => [...new URLSearchParams(address)].sort().join();
   const results = returning && left && sorted(left.address) === sorted(location.search) ? left : undefined;

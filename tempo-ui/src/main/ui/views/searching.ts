@@ -10,21 +10,23 @@ import { nanosOf, startMillis } from './Found';
 
 /** The fields that results show of each span. */
 const KNOWN = ['name', 'resource.service.name', 'status'];
-/** SDKs send every five seconds, so the spans of a trace that ended less than this ago may not all be there. */
+/** SDKs export every five seconds, so a trace that ended less than this long ago may still be incomplete. */
 const YOUNG_MILLIS = 30_000;
 const AGAIN_MILLIS = [3000, 4000, 8000, 15_000];
 
-/** What a search has found so far. */
+/** The results of a search so far. */
 export interface SearchState {
   answer: SearchAnswer;
-  /** The query and range of the answer. The old answer stays until the next one comes. */
+  /** The query and range of the results. The old results stay until the next ones arrive. */
   query: string | undefined;
   range: Range;
   running: boolean;
   failure?: unknown;
 }
 
-/** The query for a list of results. Of a repeated hint the first counts, so the user's own take precedence. */
+/**
+ * The query for a list of results. If a hint is repeated, the first applies, so the user's own hints take precedence.
+ */
 export function withKnown(query: string, longest = false): string {
   const stages = stagesOf(query);
   const hints = [/^with\s*\(([^]*)\)$/.exec(stages.hints)?.[1]?.trim(), longest && 'order="duration"', 'details=true'].filter(Boolean);
@@ -84,7 +86,7 @@ export function useSearch(view: View, limit: number, run: number, restored?: Sea
   return [state, cancel];
 }
 
-/** Asks again for young traces, and updates their rows. No row is added or removed. */
+/** Refetches recent traces, and updates their rows. No row is added or removed. */
 async function complete(request: SearchRequest, found: FoundTrace[], signal: AbortSignal, onChange: (traces: FoundTrace[]) => void): Promise<void> {
   const young = found.filter((trace) => startMillis(trace) + nanosOf(trace) / 1e6 > Date.now() - YOUNG_MILLIS);
   const start = Math.floor(young.reduce((first, trace) => Math.min(first, startMillis(trace)), Infinity) / 1000);

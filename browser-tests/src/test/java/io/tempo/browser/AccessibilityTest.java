@@ -5,7 +5,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** All views in both themes, as axe-core sees them. */
+/** Checks all views in both themes with axe-core. */
 @ExtendWith(ShopInBrowser.class)
 class AccessibilityTest {
 
@@ -50,7 +50,7 @@ class AccessibilityTest {
         try {
             browser.checkAccessibility();
             browser.theme("dark");
-            // Nothing else depends on the theme.
+            // No other rule depends on the theme.
             browser.checkAccessibility("color-contrast", "link-in-text-block");
         } finally {
             browser.theme("light");

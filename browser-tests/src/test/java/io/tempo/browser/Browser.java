@@ -32,12 +32,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The system's Chromium without a window. What it looks for may take a while to appear. */
+/** The system's Chromium, headless. Look-ups wait for their elements to appear. */
 final class Browser implements AutoCloseable {
 
     /**
-     * Only a page that hangs takes so long. axe-core needs more than half a minute where it shares
-     * one processor with the tests of other modules. Selenium itself gives up after three minutes.
+     * Only a page that hangs reaches this timeout. axe-core needs more than half a minute when it
+     * shares one processor with the tests of other modules. Selenium itself gives up after three
+     * minutes.
      */
     private static final Duration HANGS = Duration.ofSeconds(150);
 
@@ -46,7 +47,7 @@ final class Browser implements AutoCloseable {
                     "\"Network.requestWillBeSent\".*\"request\":\\{.*?\"url\":\"([^\"]*)\"");
     private static final String AXE = axe();
 
-    /** One question for all elements: a driver takes about as long for each of its own. */
+    /** One script checks all elements: each separate driver call would take about as long. */
     private static final String FIND =
             """
             const [path, text] = arguments;
@@ -54,17 +55,17 @@ final class Browser implements AutoCloseable {
             for (const selector of path.split(' >>> ')) {
               found = found.flatMap(root => [...(root.shadowRoot ?? root).querySelectorAll(selector)]);
             }
-            // What a menu offers is there while the menu is.
+            // An option counts as visible if its select element is.
             const isThere = element => (element.closest('select') ?? element)
               .checkVisibility({ opacityProperty: true, visibilityProperty: true });
-            const read = element => element.innerText ?? element.textContent; // the latter of a picture
+            const read = element => element.innerText ?? element.textContent; // SVG: no innerText
             return found.find(element => isThere(element)
               && read(element).replace(/[^\\S\\n]+/g, ' ').includes(text)) ?? null;
             """;
 
     private final ChromeDriver driver;
 
-    /** The driver ends only what it has started, which on Debian is a script. */
+    /** The driver kills only the process that it started, which on Debian is a wrapper script. */
     private final List<ProcessHandle> processes;
 
     private Browser(Path program, Path driverProgram) {
@@ -94,7 +95,7 @@ final class Browser implements AutoCloseable {
      * -Dbrowser=required}.
      */
     static Browser start() {
-        // Chromium's engine without the browser around it needs a fifth less CPU.
+        // The headless shell needs a fifth less CPU than the full browser.
         Optional<Path> program =
                 find("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome");
         Optional<Path> driver = find("chromedriver");
@@ -131,20 +132,20 @@ final class Browser implements AutoCloseable {
         driver.navigate().back();
     }
 
-    /** Empties what pages of an address have stored. */
+    /** Clears the browser storage of an origin. */
     void forget(String origin) {
         driver.executeCdpCommand(
                 "Storage.clearDataForOrigin", Map.of("origin", origin, "storageTypes", "all"));
     }
 
-    /** The page in so many pixels. */
+    /** Sets the viewport size in pixels. */
     void size(int width, int height) {
         driver.executeCdpCommand(
                 "Emulation.setDeviceMetricsOverride",
                 Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
     }
 
-    /** As if the system had light or dark colours. */
+    /** Emulates the system's light or dark colour scheme. */
     void theme(String theme) {
         driver.executeCdpCommand(
                 "Emulation.setEmulatedMedia",
@@ -154,9 +155,9 @@ final class Browser implements AutoCloseable {
     }
 
     /**
-     * The first element of a CSS selector that contains a text, once there is one. What is after
-     * {@code >>>} is in the shadow root of the element before. {@code #query} is the field for
-     * queries, once its editor is there.
+     * Waits for the first element that matches a CSS selector and contains a text. The part after
+     * {@code >>>} is looked up in the shadow root of the element before it. {@code #query} is the
+     * query field, once its editor has loaded.
      */
     WebElement see(String selector, String text) {
         String path = selector.equals("#query") ? "#query >>> .cm-content" : selector;
@@ -165,7 +166,7 @@ final class Browser implements AutoCloseable {
                 .until(d -> (WebElement) driver.executeScript(FIND, path, text));
     }
 
-    /** Waits until the page has the answer to a request whose address has this part. */
+    /** Waits until the page has the response to a request whose URL contains this text. */
     void awaitAnswer(String part) {
         String script =
                 "return performance.getEntriesByType('resource')"
@@ -179,7 +180,7 @@ final class Browser implements AutoCloseable {
         see(selector, text).click();
     }
 
-    /** Types into a field in place of what is there; ends with the key Enter. */
+    /** Replaces the text of a field, then presses Enter. */
     void enter(String selector, String text) {
         WebElement field = see(selector, "");
         field.sendKeys(Keys.chord(Keys.CONTROL, "a"), Keys.DELETE, text, Keys.ENTER);
@@ -189,9 +190,7 @@ final class Browser implements AutoCloseable {
         see(selector, "").sendKeys(keys);
     }
 
-    /**
-     * Types where the cursor is, as a person does; a driver would first go to the end of a text.
-     */
+    /** Types at the cursor, as a user does; the driver would first move to the end of the text. */
     void press(CharSequence... keys) {
         new Actions(driver).sendKeys(keys).perform();
     }
@@ -208,19 +207,19 @@ final class Browser implements AutoCloseable {
                 content);
     }
 
-    /** Chooses a file in a field for files. */
+    /** Chooses a file in a file input. */
     void choose(String selector, Path file) {
         driver.findElement(By.cssSelector(selector)).sendKeys(file.toString());
     }
 
-    /** Saves what pages offer as files in a folder, without asking. */
+    /** Saves downloads to a folder without a prompt. */
     void saveIn(Path folder) {
         driver.executeCdpCommand(
                 "Browser.setDownloadBehavior",
                 Map.of("behavior", "allow", "downloadPath", folder.toString()));
     }
 
-    /** A file that the page saves, once it is whole. */
+    /** Waits until a download is complete, and returns it. */
     Path saved(Path file) {
         return new WebDriverWait(driver, HANGS, Duration.ofMillis(100))
                 .withMessage(() -> "waiting for " + file)
@@ -242,7 +241,7 @@ final class Browser implements AutoCloseable {
         return driver.findElements(By.cssSelector(selector)).size();
     }
 
-    /** Runs a script of tests; gives the name of each, and what went wrong or "". */
+    /** Runs a test script; returns the name of each test with its failure, or "" if it passed. */
     @SuppressWarnings("unchecked")
     List<List<String>> test(String script) {
         return (List<List<String>>)
@@ -254,7 +253,7 @@ final class Browser implements AutoCloseable {
         driver.executeCdpCommand("Page.addScriptToEvaluateOnNewDocument", Map.of("source", script));
     }
 
-    /** Runs a script that gives a list of numbers to its last argument, a function. */
+    /** Runs a script that passes a list of numbers to its last argument, a callback. */
     double[] measure(String script) {
         driver.manage().timeouts().scriptTimeout(HANGS);
         List<?> numbers = (List<?>) driver.executeAsyncScript(script);
@@ -272,7 +271,7 @@ final class Browser implements AutoCloseable {
                 .isEqualTo(0L);
     }
 
-    /** What is in an element must not be wider than it: nobody expects to scroll there. */
+    /** An element's content must not overflow it: users do not expect to scroll there. */
     void checkWidth(String selector) {
         String script =
                 "const {scrollWidth, clientWidth} = document.querySelector(arguments[0]);"
@@ -283,11 +282,11 @@ final class Browser implements AutoCloseable {
     }
 
     /**
-     * Nothing went wrong since the last time: no error in the console, which is also where
-     * violations of the page's policy are, and no request to anybody but servers of this machine.
-     * Whether a query is right, the page asks the server; browsers log the answer "no" as an error.
+     * Asserts that since the last call there was no console error, which includes violations of the
+     * Content Security Policy, and no request to a server outside this machine. The page validates
+     * queries on the server, and browsers log a rejection as an error.
      *
-     * @param expected parts of messages that do not count
+     * @param expected parts of messages to ignore
      */
     void checkLogs(String... expected) {
         assertThat(driver.manage().logs().get(LogType.BROWSER).getAll())
@@ -304,9 +303,9 @@ final class Browser implements AutoCloseable {
     }
 
     /**
-     * The page, as it is now, is fit for everybody as far as axe-core can tell.
+     * Asserts that axe-core finds no accessibility violation in the current page.
      *
-     * @param rules names of what is checked; all of axe-core if there are none
+     * @param rules the axe-core rules to check; all if empty
      */
     void checkAccessibility(String... rules) {
         if (!(Boolean) driver.executeScript("return 'axe' in window")) {
@@ -316,7 +315,7 @@ final class Browser implements AutoCloseable {
                 driver.executeAsyncScript(
                         """
                         const [rules, done] = arguments;
-                        // Colours count as they are in the end, not on their way there.
+                        // Contrast is checked on the final colours, not during a transition.
                         const still = new CSSStyleSheet();
                         still.replaceSync('* { animation: none !important; transition: none !important }');
                         document.adoptedStyleSheets = [...document.adoptedStyleSheets, still];

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.openqa.selenium.Keys;
 
-/** Rate, errors and duration, and the ways from there. */
+/** Rate, errors and duration, and the links from them. */
 @ExtendWith(ShopInBrowser.class)
 class ExploreTest {
 
@@ -58,8 +58,8 @@ class ExploreTest {
             throws Exception {
         browser.open(tempo.address("/ui/?p=live&q=%7B%20name%20=%20%22Brew%22%20%7D"));
         browser.see(".loading", "Waiting");
-        browser.awaitAnswer("cursor=0"); // what arrives before it is not new
-        // Older than all others: it counts when a trace arrives.
+        browser.awaitAnswer("cursor=0"); // traces that arrive before this response are not new
+        // Older than all other traces: the arrival time counts, not the start time.
         long yesterday = (System.currentTimeMillis() - 86_400_000) * 1_000_000;
         brew(tempo, "kettle", yesterday);
         browser.see(".found", "kettle");

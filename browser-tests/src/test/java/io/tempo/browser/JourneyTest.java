@@ -11,7 +11,7 @@ import org.openqa.selenium.Keys;
 
 import java.nio.file.Path;
 
-/** What people do with the web UI, from the first span on: with a server of their own. */
+/** User journeys through the web UI, starting with the first span, on a separate server. */
 @ExtendWith(ShopInBrowser.class)
 class JourneyTest {
 
@@ -29,7 +29,7 @@ class JourneyTest {
         browser.see("h1", "Waiting for the first span");
         browser.see(".command", "curl http://localhost:4318/v1/traces");
         tempo.send(Shop.busy(40, 600));
-        // By itself.
+        // The page updates without user action.
         browser.see(".summary", "40 traces");
     }
 

@@ -16,8 +16,8 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * Measures the view of a large trace. No test, and run by name: {@code docs/performance.md} has the
- * command and the figures.
+ * Benchmarks the view of a large trace. Not a test, and run by name: {@code docs/performance.md}
+ * has the command and the figures.
  */
 class LargeTraceSpeed {
 
@@ -26,7 +26,7 @@ class LargeTraceSpeed {
     private static final int PER_REQUEST = 10_000;
     private static final String[] SERVICES = {"orders", "orders-db", "customers", "bucket"};
 
-    /** Marks when the first rows are there. */
+    /** Records when the first rows appear. */
     private static final String WATCH =
             """
             new MutationObserver((changes, watcher) => {
@@ -40,7 +40,7 @@ class LargeTraceSpeed {
     private static final String FIRST_ROWS =
             "arguments[0]([performance.getEntriesByName('rows')[0].startTime])";
 
-    /** Scrolls by 12,000 pixels a second: the script of each frame, shortest first. */
+    /** Scrolls at 12,000 pixels a second; returns the script time of each frame, shortest first. */
     private static final String SCROLL =
             """
             const spans = document.querySelector('.waterfall');
@@ -60,7 +60,7 @@ class LargeTraceSpeed {
             requestAnimationFrame(frame);
             """;
 
-    /** Looks for a text until the number of matches is shown. */
+    /** Searches for a text and waits until the number of matches is shown. */
     private static final String FIND =
             """
             const field = document.querySelector('#find');
@@ -98,7 +98,7 @@ class LargeTraceSpeed {
         }
     }
 
-    /** Bytes of the largest process that shows a page, without what it shares; Linux only. */
+    /** Bytes of the largest renderer process, without shared memory; Linux only. */
     private static long pageMemory() {
         return ProcessHandle.current()
                 .descendants()
@@ -118,7 +118,7 @@ class LargeTraceSpeed {
                     .findFirst()
                     .orElse(0);
         } catch (IOException e) {
-            return 0; // it has ended
+            return 0; // the process has exited
         }
     }
 

@@ -30,7 +30,9 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Compares the numbers on each page, and what their links find, with the spans that were sent. */
+/**
+ * Compares the numbers on each page, and the results of their links, with the spans that were sent.
+ */
 @ExtendWith(ShopInBrowser.class)
 class NumbersTest {
 
@@ -61,7 +63,7 @@ class NumbersTest {
             root.call("importer", "Read row", 1, 5).fail("no such column", null);
             root.finish();
         }
-        // A trace whose root is missing, and one in the step that is not over.
+        // A trace whose root is missing, and one in the current, incomplete step.
         shop.root("lost", "Lost", minute - 1, 9).call("importer", "Orphan", 1, 5).finish();
         shop.root("importer", "Import", System.currentTimeMillis() * 1_000_000, 540).finish();
         send(shop.request());

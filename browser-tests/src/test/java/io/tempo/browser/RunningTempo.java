@@ -12,7 +12,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 
-/** A whole tempo in this process, on free ports, with its data in a folder. */
+/** A complete tempo in this process, on free ports, with its data in a folder. */
 final class RunningTempo implements AutoCloseable {
 
     private final TempoProcess process;

@@ -10,7 +10,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 
-/** Makes the pictures of the documentation; no test, and run by {@code docs/screenshots.sh}. */
+/**
+ * Takes the screenshots for the documentation; not a test, and run by {@code docs/screenshots.sh}.
+ */
 class Screenshots {
 
     private static final Path FOLDER = Path.of("../docs/images");

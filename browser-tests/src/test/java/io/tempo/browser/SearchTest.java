@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.openqa.selenium.Keys;
 
-/** Ways from a search to the next question. */
+/** Navigation from search results to follow-up queries. */
 @ExtendWith(ShopInBrowser.class)
 class SearchTest {
 

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** The spans that a test has sent, to compute what the page must show. */
+/** The spans that a test has sent, used to compute the expected page content. */
 final class SentSpans {
 
     private final List<Sent> spans = new ArrayList<>();

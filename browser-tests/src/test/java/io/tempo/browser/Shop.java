@@ -31,7 +31,7 @@ final class Shop {
         random = new Random(seed);
     }
 
-    /** Requests of customers, evenly over the time up to now. */
+    /** Customer requests, spread evenly over the time up to now. */
     static ExportTraceServiceRequest busy(int traces, long secondsBack) {
         Shop shop = new Shop(7);
         long now = System.currentTimeMillis() * 1_000_000 - 2_000_000_000;
@@ -48,7 +48,7 @@ final class Shop {
         return shop.request();
     }
 
-    /** What has been made, as applications send it. */
+    /** The generated spans, as applications send them. */
     ExportTraceServiceRequest request() {
         ExportTraceServiceRequest.Builder request = ExportTraceServiceRequest.newBuilder();
         spans.forEach(
@@ -127,7 +127,7 @@ final class Shop {
         root.finish();
     }
 
-    /** A root span that lasts some milliseconds; the calls that follow belong to its trace. */
+    /** A root span with a duration in milliseconds; the calls that follow belong to its trace. */
     Made root(String service, String name, long start, double millis) {
         traceId = id(16);
         Made root = new Made(service, null, name, start, start, millis);
@@ -135,7 +135,7 @@ final class Shop {
         return root;
     }
 
-    /** A span, and those that it called. */
+    /** A span and its children. */
     final class Made {
 
         private final String service;
@@ -161,7 +161,7 @@ final class Shop {
             }
         }
 
-        /** A span below this one, some milliseconds after the start of the trace. */
+        /** A child span, starting some milliseconds after the start of the trace. */
         Made call(String called, String name, double after, double millis) {
             long start = traceStart + (long) (after * MILLISECOND);
             Made call = new Made(called, span.getSpanId(), name, traceStart, start, millis);
@@ -188,7 +188,7 @@ final class Shop {
             }
         }
 
-        /** Puts this span and those below it into the request. */
+        /** Adds this span and its descendants to the request. */
         void finish() {
             spans.computeIfAbsent(service, name -> new ArrayList<>()).add(span.build());
             calls.forEach(Made::finish);

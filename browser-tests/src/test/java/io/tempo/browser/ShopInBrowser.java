@@ -14,10 +14,10 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
- * Gives tests a {@link Browser}, and a {@link RunningTempo} that has forty traces of the shop from
- * the last ten minutes. All test classes share them, so a test may add traces, but must not expect
- * that there are no others; what pages have stored in the browser is gone for the next class. What
- * went wrong in the page meanwhile fails the test.
+ * Provides tests with a {@link Browser}, and a {@link RunningTempo} that has forty traces of the
+ * shop from the last ten minutes. All test classes share them, so a test may add traces, but must
+ * not expect that there are no others; browser storage is cleared between classes. Any page error
+ * during a test fails it.
  */
 final class ShopInBrowser implements ParameterResolver, BeforeAllCallback, AfterEachCallback {
 
@@ -44,8 +44,8 @@ final class ShopInBrowser implements ParameterResolver, BeforeAllCallback, After
     @Override
     public void afterEach(ExtensionContext context) {
         Browser browser = shared(context).browser;
-        // Pages keep asking for young traces and the status, also of a test's own server, which may
-        // have stopped just now.
+        // Pages keep polling for recent traces and the status, also on a test's own server, which
+        // may have just stopped.
         browser.open("about:blank");
         browser.checkLogs("net::ERR_CONNECTION_REFUSED");
     }
@@ -56,7 +56,7 @@ final class ShopInBrowser implements ParameterResolver, BeforeAllCallback, After
                 .getOrComputeIfAbsent(Shared.class, key -> new Shared(), Shared.class);
     }
 
-    /** Ends with the last test. */
+    /** Closed after the last test. */
     private static final class Shared implements AutoCloseable {
 
         private final Browser browser = Browser.start();

@@ -14,11 +14,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Runs the tests of single modules, {@code tempo-ui/src/test/ui/*.test.ts}. */
+/** Runs the unit tests, {@code tempo-ui/src/test/ui/*.test.ts}. */
 @ExtendWith(ShopInBrowser.class)
 class UnitsTest {
 
-    /** Where the build of tempo-ui puts them. */
+    /** The output folder of the tempo-ui build for these tests. */
     private static final Path SCRIPTS = Path.of("../tempo-ui/target/ui-tests");
 
     @TestFactory

@@ -49,9 +49,9 @@ public final class OverridesApi {
     private final Consumer<Limits> check;
 
     /**
-     * An API without routes.
+     * Creates the API without registering its routes.
      *
-     * @param check gets the keys of a new document, and defaults for all others; throws {@link
+     * @param check receives the keys of a new document, and defaults for all others; throws {@link
      *     IllegalArgumentException} if a component cannot use them
      */
     public OverridesApi(

@@ -39,7 +39,7 @@ public final class OverridesStore implements AutoCloseable {
     private final ObjectStore objects;
     private final boolean confirmVersioning;
 
-    /** The first is written to; the others are read if it has no object of a tenant. */
+    /** Writes go to the first; the others are read if it has no object for a tenant. */
     private final List<String> folders;
 
     /**
@@ -61,7 +61,7 @@ public final class OverridesStore implements AutoCloseable {
     }
 
     /**
-     * A store that closes {@code objects} at its end.
+     * Creates a store that closes {@code objects} when it is closed.
      *
      * @param hasTraces whether the first level of {@code objects} holds the folders of tenants
      * @param confirmVersioning whether a write fails if the store refuses conditions
@@ -142,7 +142,9 @@ public final class OverridesStore implements AutoCloseable {
         return etag(content);
     }
 
-    /** A hash of the content, since the versions of stores are not all fit for a header. */
+    /**
+     * A hash of the content, since the object versions of some stores are not valid in a header.
+     */
     private static String etag(byte[] content) {
         return Hashing.sha256().hashBytes(content).toString().substring(0, 32);
     }

@@ -37,7 +37,8 @@ public final class StoredOverrides implements AutoCloseable {
     private final Map<TenantId, UserLimits> limits = new ConcurrentHashMap<>();
 
     /**
-     * Held from reading a document until it is in {@link #limits}, so none replaces a newer one.
+     * Held from reading a document until it is in {@link #limits}, so an older document never
+     * replaces a newer one.
      */
     private final Object lock = new Object();
 
@@ -46,7 +47,7 @@ public final class StoredOverrides implements AutoCloseable {
                     Thread.ofVirtual().name("overrides-poll").factory());
 
     /**
-     * Reads nothing before {@link #start}. Closes the store at its end.
+     * Reads nothing before {@link #start}. Closes the store when it is closed.
      *
      * @param defaults {@code overrides.defaults} by key
      */
