@@ -41,6 +41,7 @@ class DemoTest {
                     () -> assertThat(demo.client().json(fromNow).path("traces")).isNotEmpty());
 
             assertThat(demo.terminate()).isZero();
+            assertThat(demo.output()).contains("has started").doesNotContain("Serving HTTP at");
         }
         assertThat(temporary).isDirectoryNotContaining("glob:**/tempo-demo*");
         assertThat(folder.resolve("blocks")).doesNotExist();

@@ -45,6 +45,8 @@ final class Logging {
         Logger root = Logger.getLogger("");
         root.setLevel(level);
         root.addHandler(handler);
+        // Removing the handlers has also cleared the levels.
+        quietLibraries();
         if (level == Level.FINE) {
             KAFKA.setLevel(null);
             KAFKA_CONNECTIONS.setLevel(null);
