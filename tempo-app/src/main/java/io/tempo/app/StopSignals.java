@@ -43,7 +43,7 @@ final class StopSignals {
         } catch (ReflectiveOperationException e) {
             log.debug(
                     "signal handlers are unavailable; a stop will exit with 128 + the signal's"
-                        + " number",
+                            + " number",
                     e);
         }
     }

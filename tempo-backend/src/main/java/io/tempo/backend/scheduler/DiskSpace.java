@@ -111,7 +111,7 @@ final class DiskSpace {
             if (deleted > 0) {
                 LOG.info(
                         "the disk has only {} bytes free: deleted block {} of tenant {}, which"
-                            + " ended at {}",
+                                + " ended at {}",
                         "%,d".formatted(before),
                         block.blockId(),
                         tenant,

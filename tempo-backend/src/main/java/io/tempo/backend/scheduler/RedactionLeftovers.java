@@ -84,7 +84,7 @@ final class RedactionLeftovers {
                                         folders.stream().findFirst().orElse(null),
                                         context.policy().apply(tenant).disabled()
                                                 ? "must be deleted by hand, since the tenant has"
-                                                      + " compaction_disabled"
+                                                        + " compaction_disabled"
                                                 : "are deleted after a day");
             } catch (IOException e) {
                 obstacle = "deleting a replaced block failed: " + e.getMessage();

@@ -98,7 +98,7 @@ final class UserLimitsTest {
                         "{'a': 'b'}",
                         "[{'name': 'n'}]",
                         "[{'include': {'match_type': 'strict', 'attributes': [{'key': 'k', 'value':"
-                            + " 1}]}}]");
+                                + " 1}]}}]");
         Section defaults = Section.defaults(Schema.LIMITS);
         List<String> shapes = new ArrayList<>();
         shapes(new ObjectMapper().readTree(UserLimits.of(defaults).toBytes()), "%s", shapes);
