@@ -11,6 +11,7 @@ import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.kafka.Section;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.LocalObjectStore;
@@ -174,7 +175,8 @@ class SectionStoreTest {
 
     @Test
     void roomIsMadeWhereTheMemoryIsWhoeverNeedsIt() throws Exception {
-        SectionStores stores = stores(1);
+        long memory = 1 << 20;
+        SectionStores stores = stores(memory);
         stores.open();
         try (stores) {
             SectionStore one = stores.create();
@@ -182,6 +184,13 @@ class SectionStoreTest {
             one.begin(new Section(0, 0, 0));
             other.begin(new Section(1, 0, 0));
             push(one, 1, 3);
+            // No head is large enough to be cut, so nothing frees memory before the refusal.
+            for (int i = 0; stores.memoryBytes() < memory; i++) {
+                one.push(
+                        new TenantId("small-" + i),
+                        LiveStoreKit.batch(Requests.trace(1, 100, 3, Instant.now())),
+                        System.currentTimeMillis());
+            }
             assertThatThrownBy(() -> push(other, 2, 3))
                     .isInstanceOf(IngestBackpressureException.class);
             // No sweep comes in between.
