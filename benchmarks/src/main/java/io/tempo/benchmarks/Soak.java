@@ -42,7 +42,7 @@ public final class Soak implements Callable<Integer> {
 
     private static final double HEAP_NOISE_MEGABYTES = 4;
 
-    /** Files of blocks stay open for a minute after a query, and logs until their next sync. */
+    /** Files of blocks are open during queries, and logs until their next sync. */
     private static final double FILES_NOISE = 32;
 
     @Parameters(

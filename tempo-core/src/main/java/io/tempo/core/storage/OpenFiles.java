@@ -13,17 +13,20 @@ import java.time.Duration;
 
 /**
  * Keeps the files of readers open for a while, so that many small reads of one file do not open it
- * each time. A file is closed after a minute without reads, or when too many others are open; a
+ * each time. A file is closed after two seconds without reads, or when too many others are open; a
  * reader that meets its file closed asks again.
  */
 final class OpenFiles implements AutoCloseable {
 
     private static final int MOST = 256;
 
+    /** Spans the reads of one query. An open file keeps its disk space even if it is deleted. */
+    private static final Duration IDLE = Duration.ofSeconds(2);
+
     private final Cache<LocalRangeReader, FileChannel> channels =
             Caffeine.newBuilder()
                     .maximumSize(MOST)
-                    .expireAfterAccess(Duration.ofMinutes(1))
+                    .expireAfterAccess(IDLE)
                     .scheduler(Scheduler.systemScheduler())
                     .executor(Runnable::run)
                     .<LocalRangeReader, FileChannel>evictionListener(OpenFiles::close)
