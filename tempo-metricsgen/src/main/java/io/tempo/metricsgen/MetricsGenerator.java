@@ -75,6 +75,7 @@ public final class MetricsGenerator implements AutoCloseable {
     private volatile String instanceSuffix = "";
     private long configuredMillis;
     private long warnedMillis;
+    private long warnedSpans;
 
     /** Spans of tenants that have no generator because the memory budget was used up. */
     private final Counter refusedSpans;
@@ -206,9 +207,14 @@ public final class MetricsGenerator implements AutoCloseable {
             return Optional.empty();
         }
         long now = clock.millis();
-        return failed.getOrDefault(tenant, Long.MIN_VALUE) > now
-                ? Optional.empty()
-                : Optional.ofNullable(tenants.computeIfAbsent(tenant, id -> begin(id, now)));
+        TenantGenerator begun =
+                failed.getOrDefault(tenant, Long.MIN_VALUE) > now
+                        ? null
+                        : tenants.computeIfAbsent(tenant, id -> begin(id, now));
+        if (begun == null) {
+            TenantMetrics.withoutSink(tenant, spans, meters);
+        }
+        return Optional.ofNullable(begun);
     }
 
     /** Null if the tenant's sink cannot be opened now. */
@@ -271,7 +277,7 @@ public final class MetricsGenerator implements AutoCloseable {
         boolean configure = now - configuredMillis >= CONFIGURE_MILLIS;
         if (configure) {
             configuredMillis = now;
-            warnOfMemory(now);
+            memoryWarning(now).ifPresent(log::warn);
         }
         long idleSince = now - config.registry().staleDuration().toMillis();
         tenants.forEach(
@@ -297,28 +303,35 @@ public final class MetricsGenerator implements AutoCloseable {
                 });
     }
 
-    private void warnOfMemory(long now) {
+    /** Describes what the memory limit has refused since the last warning, if one is due. */
+    Optional<String> memoryWarning(long now) {
         if (now - warnedMillis < WARN_MILLIS) {
-            return;
+            return Optional.empty();
         }
-        List<TenantId> limited =
-                tenants.entrySet().stream()
-                        .filter(tenant -> tenant.getValue().isMemoryLimited())
-                        .map(Map.Entry::getKey)
-                        .toList();
-        if (!limited.isEmpty() || refusedSpans.count() > 0) {
-            warnedMillis = now;
-            log.warn(
-                    "The metrics-generator has reached its memory limit ({} of {} MiB used): {}"
-                        + " tenants {} have series in metric_overflow, and {} spans of new tenants"
-                        + " are in no metric. Raise the heap (-Xmx) or reduce the series; see"
-                        + " /status/generator",
-                    memory.used() >> 20,
-                    memory.limit() >> 20,
-                    limited.size(),
-                    limited.subList(0, Math.min(3, limited.size())),
-                    (long) refusedSpans.count());
+        List<TenantId> limited = new ArrayList<>();
+        tenants.forEach(
+                (tenant, generator) -> {
+                    if (generator.takeMemoryLimited()) {
+                        limited.add(tenant);
+                    }
+                });
+        long spans = (long) refusedSpans.count() - warnedSpans;
+        if (limited.isEmpty() && spans == 0) {
+            return Optional.empty();
         }
+        warnedMillis = now;
+        warnedSpans += spans;
+        return Optional.of(
+                ("The metrics-generator has reached its memory limit (%d of %d MiB used): %d"
+                                + " tenants %s have series in metric_overflow, and %d spans of new"
+                                + " tenants are in no metric. Raise the heap (-Xmx) or reduce the"
+                                + " series; see /status/generator")
+                        .formatted(
+                                memory.used() >> 20,
+                                memory.limit() >> 20,
+                                limited.size(),
+                                limited.subList(0, Math.min(3, limited.size())),
+                                spans));
     }
 
     // ---- status ----

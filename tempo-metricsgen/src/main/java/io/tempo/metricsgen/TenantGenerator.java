@@ -39,6 +39,7 @@ final class TenantGenerator {
     private final LongAdder leftOut = new LongAdder();
     private long collectedMillis;
     private long receivedMillis;
+    private long reportedMemoryLimited;
     private boolean closed;
 
     /**
@@ -165,9 +166,11 @@ final class TenantGenerator {
         return scan.advance();
     }
 
-    /** Whether series were refused because the tenant's share of the memory was used up. */
-    synchronized boolean isMemoryLimited() {
-        return registry.isMemoryLimited();
+    /** Whether series were refused since the last call because the tenant's memory was used up. */
+    synchronized boolean takeMemoryLimited() {
+        long before = reportedMemoryLimited;
+        reportedMemoryLimited = registry.memoryLimited();
+        return reportedMemoryLimited > before;
     }
 
     /** Closes the generator if it has no series and no span has arrived since a time. */

@@ -135,6 +135,12 @@ final class TenantMetrics {
         }
     }
 
+    /** Counts spans of a tenant that has no generator because its sink cannot be opened. */
+    static void withoutSink(TenantId id, int spanCount, MeterRegistry meters) {
+        Tags tags = Tags.of("tenant", id.value(), "reason", "storage_failed", "processor", "all");
+        meters.counter(PREFIX + "spans_discarded_total", tags).increment(spanCount);
+    }
+
     private void gauge(String name, ToDoubleFunction<TenantMetrics> value) {
         gauge(name, tenant, value);
     }

@@ -46,6 +46,7 @@ class MetricsGeneratorTest {
     private final MutableClock clock = new MutableClock(Instant.ofEpochMilli(SentSpans.NOW));
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     private final Map<TenantId, KeptSeries> sinks = new HashMap<>();
+    private boolean sinksFail;
     private Path limits;
     private Overrides overrides;
     private MetricsGenerator generator;
@@ -71,12 +72,14 @@ class MetricsGeneratorTest {
         overrides = Overrides.start(config.overrides(), false);
         generator =
                 new MetricsGenerator(
-                        config,
-                        overrides,
-                        Optional.of(tenant -> sinks.computeIfAbsent(tenant, t -> new KeptSeries())),
-                        1 << 20,
-                        clock,
-                        meters);
+                        config, overrides, Optional.of(this::sink), 1 << 20, clock, meters);
+    }
+
+    private KeptSeries sink(TenantId tenant) throws IOException {
+        if (sinksFail) {
+            throw new IOException("no space left on device");
+        }
+        return sinks.computeIfAbsent(tenant, t -> new KeptSeries());
     }
 
     @AfterEach
@@ -223,6 +226,44 @@ class MetricsGeneratorTest {
         assertThat(sinks.get(OTHER).values(CALLS).keySet())
                 .hasSize(100)
                 .noneMatch(series -> series.contains("metric_overflow"));
+    }
+
+    @Test
+    void theMemoryWarningIsRepeatedOnlyIfMoreWasRefused() throws IOException {
+        start("", ALL);
+        long now = clock.millis();
+        long hour = Duration.ofHours(1).toMillis();
+        assertThat(generator.memoryWarning(now)).isEmpty();
+
+        generator.add(SHOP, spansWithIds(0, 20_000).batch());
+        assertThat(generator.memoryWarning(now).orElseThrow()).contains("[shop]", "-Xmx");
+        assertThat(generator.memoryWarning(now + hour)).isEmpty();
+
+        for (int i = 0; i < 500; i++) {
+            generator.add(new TenantId("t" + i), request().batch());
+        }
+        assertThat(generator.memoryWarning(now + 1)).as("too soon").isEmpty();
+        assertThat(generator.memoryWarning(now + hour)).isPresent();
+        assertThat(generator.memoryWarning(now + 2 * hour)).isEmpty();
+    }
+
+    @Test
+    void spansAreCountedAsDiscardedWhileTheSinkCannotBeOpened() throws IOException {
+        start("", ALL);
+        sinksFail = true;
+        generator.add(SHOP, spansWithIds(0, 3).batch());
+        generator.add(SHOP, spansWithIds(3, 5).batch());
+        sinksFail = false;
+        tickAfter(60);
+        generator.add(SHOP, request().batch());
+
+        assertThat(sinks).containsOnlyKeys(SHOP);
+        assertThat(
+                        meters.get("tempo_metrics_generator_spans_discarded_total")
+                                .tags("tenant", "shop", "reason", "storage_failed")
+                                .counter()
+                                .count())
+                .isEqualTo(5);
     }
 
     @Test

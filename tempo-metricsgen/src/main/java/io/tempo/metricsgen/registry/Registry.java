@@ -597,9 +597,9 @@ public final class Registry implements AutoCloseable {
         return ended.isEmpty() && groups.stream().allMatch(group -> group.setCount() == 0);
     }
 
-    /** Whether a label set has been refused for lack of memory. */
-    public boolean isMemoryLimited() {
-        return memoryLimited > 0;
+    /** How many updates have gone to an overflow series for lack of memory. */
+    public long memoryLimited() {
+        return memoryLimited;
     }
 
     /** The totals so far. */
