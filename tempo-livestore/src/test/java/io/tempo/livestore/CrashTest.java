@@ -465,9 +465,11 @@ class CrashTest {
             kit.pass(Duration.ofSeconds(40));
         }
         assertThat(logs(kit)).hasSize(12);
-        kit.localFault = (operation, key) -> {};
         kit.settings = kit.settings(1 << 20, 0, 300_000);
         kit.restart();
+        // Blocks still fail: each that is written before the stop would let the next log in.
+        assertThat(kit.store.awaitIdle(LiveStoreKit.LONG)).isTrue();
+        kit.localFault = (operation, key) -> {};
         assertThat(kit.store.stop(LiveStoreKit.LONG)).as("some logs wait").isFalse();
         kit.start();
         for (int i = 0; i < 12 && !logs(kit).isEmpty(); i++) {

@@ -172,6 +172,8 @@ final class ManyTenantsTest {
         for (int i = 0; i < 105; i++) {
             sent.addAll(keys(push(TENANT, 1)));
             kit.store.flush();
+            // Before the clock moves: blocks of the same moment would be released together.
+            assertThat(kit.store.awaitIdle(LONG)).isTrue();
             kit.pass(Duration.ofSeconds(1));
         }
         kit.pass(Duration.ofSeconds(1));

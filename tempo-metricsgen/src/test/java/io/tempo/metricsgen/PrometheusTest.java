@@ -204,29 +204,34 @@ class PrometheusTest {
         }
     }
 
+    /** A scrape that takes longer than its second hides the job's series until the next one. */
     @Test
     void scrapesTheSameInEachFormat() {
         for (String job : new String[] {"protobuf", "openmetrics", "text"}) {
-            String labels = "{job='" + job + "'}";
-            Eventually.passes(
-                    job + " is scraped",
-                    () -> assertThat(prometheus.query("calls_total" + labels)).hasSize(1));
-            assertThat(prometheus.query("calls_total" + labels).getFirst().label("span_name"))
-                    .isEqualTo(ExampleSeries.SPAN);
-            assertThat(prometheus.value("calls_total" + labels)).isEqualTo(6);
-            assertThat(prometheus.value("target_info" + labels)).isEqualTo(1);
-            assertThat(prometheus.value("latency_sum" + labels)).isEqualTo(12);
-            assertThat(prometheus.value("latency_bucket{le=~'2|2.0',job='" + job + "'}"))
-                    .isEqualTo(3);
-            assertThat(prometheus.exemplars("latency_bucket" + labels))
-                    .matches(found -> found.isEmpty() == job.equals("text"))
-                    .allSatisfy(
-                            exemplar ->
-                                    assertThat(exemplar.labels())
-                                            .containsEntry(
-                                                    "traceID", ExampleSeries.TRACE.toTrimmedHex()));
+            Eventually.passes(job + " is scraped", () -> assertScraped(job));
         }
-        assertThat(prometheus.value("histogram_count(duration{job='protobuf'})")).isEqualTo(6);
-        assertThat(prometheus.value("duration_count{job='openmetrics'}")).isEqualTo(6);
+    }
+
+    private static void assertScraped(String job) {
+        String labels = "{job='" + job + "'}";
+        assertThat(prometheus.query("calls_total" + labels))
+                .extracting(sample -> sample.label("span_name"))
+                .containsExactly(ExampleSeries.SPAN);
+        assertThat(prometheus.value("calls_total" + labels)).isEqualTo(6);
+        assertThat(prometheus.value("target_info" + labels)).isEqualTo(1);
+        assertThat(prometheus.value("latency_sum" + labels)).isEqualTo(12);
+        assertThat(prometheus.value("latency_bucket{le=~'2|2.0',job='" + job + "'}")).isEqualTo(3);
+        assertThat(prometheus.exemplars("latency_bucket" + labels))
+                .matches(found -> found.isEmpty() == job.equals("text"))
+                .allSatisfy(
+                        exemplar ->
+                                assertThat(exemplar.labels())
+                                        .containsEntry(
+                                                "traceID", ExampleSeries.TRACE.toTrimmedHex()));
+        if (job.equals("protobuf")) {
+            assertThat(prometheus.value("histogram_count(duration" + labels + ")")).isEqualTo(6);
+        } else if (job.equals("openmetrics")) {
+            assertThat(prometheus.value("duration_count" + labels)).isEqualTo(6);
+        }
     }
 }

@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 class BackendWorkerTest {
 
+    private static final double BUSY = 0.9;
     private static final BackoffConfig PAUSES =
             new BackoffConfig(Duration.ofMillis(1), Duration.ofMillis(10));
 
@@ -30,20 +31,25 @@ class BackendWorkerTest {
     private final Simulation.Server server = world.new Server("a");
 
     private final CountDownLatch askedForLoad = new CountDownLatch(1);
+    private final CountDownLatch reported = new CountDownLatch(1);
     private volatile double othersLoad;
 
     private BackendWorker worker(JobSource jobs, Duration timeToFinish) {
         return new BackendWorker(
-                jobs,
-                "worker",
-                server.rewriter,
-                PAUSES,
-                PAUSES,
-                timeToFinish,
-                () -> {
-                    askedForLoad.countDown();
-                    return othersLoad;
-                });
+                jobs, "worker", server.rewriter, PAUSES, PAUSES, timeToFinish, this::othersLoad);
+    }
+
+    /** A worker merges small blocks anyway after a second; here it waits until it is closed. */
+    private double othersLoad() {
+        if (askedForLoad.getCount() == 0 && othersLoad == BUSY) {
+            try {
+                new CountDownLatch(1).await();
+            } catch (InterruptedException closed) {
+                Thread.currentThread().interrupt();
+            }
+        }
+        askedForLoad.countDown();
+        return othersLoad;
     }
 
     @Test
@@ -116,6 +122,7 @@ class BackendWorkerTest {
             worker.start();
             begun.await();
         }
+        awaitReport();
         world.objects.heal();
         world.pass(Duration.ofMinutes(1));
 
@@ -125,7 +132,7 @@ class BackendWorkerTest {
 
     @Test
     void mergesWhenOthersNeedTheMachineNoMore() throws Exception {
-        othersLoad = 0.9;
+        othersLoad = BUSY;
         world.block(1);
         world.block(2);
         server.turn();
@@ -133,6 +140,7 @@ class BackendWorkerTest {
             worker.start();
             askedForLoad.await();
         }
+        awaitReport();
         assertThat(world.live()).as("blocks after a worker that had to wait").hasSize(2);
 
         othersLoad = 0.1;
@@ -141,6 +149,11 @@ class BackendWorkerTest {
             worker.start();
             Eventually.until("the blocks are merged", () -> world.live().size() == 1);
         }
+    }
+
+    /** Closing waits only seconds for the worker's thread, which has a low priority. */
+    private void awaitReport() {
+        Eventually.until("the job is given back", () -> reported.getCount() == 0);
     }
 
     /** The scheduler. */
@@ -158,7 +171,9 @@ class BackendWorkerTest {
 
         @Override
         public boolean report(UUID job, BlockJobResult result) throws IOException {
-            return server.scheduler.report(job, result);
+            boolean accepted = server.scheduler.report(job, result);
+            reported.countDown();
+            return accepted;
         }
     }
 }

@@ -450,8 +450,12 @@ class RemoteWriteTest {
         write(open(toReceiver("")).sink(TENANT), 1, 1);
 
         awaitCounted("samples_failed_total", 1);
-        assertThat(opened.getFirst().status(TENANT).getFirst().problem())
-                .isEqualTo("302 it leads to /page");
+        String problem =
+                Eventually.value(
+                        "the status has the reason",
+                        () -> opened.getFirst().status(TENANT).getFirst().problem(),
+                        text -> !text.isEmpty());
+        assertThat(problem).isEqualTo("302 it leads to /page");
     }
 
     @Test

@@ -85,7 +85,7 @@ final class TraceStreamTest {
                                         100,
                                         false),
                         Clock.systemUTC());
-        ServerBuilder builder = TestServers.builder();
+        ServerBuilder builder = TestServers.builder().requestTimeout(Duration.ofMinutes(1));
         api.register(builder, "");
         server = builder.build();
         server.start().join();
