@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.tempo.blockbuilder.StoredSpans.BlockKey;
 import io.tempo.core.ingest.kafka.KafkaClients;
+import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SectionSize;
 import io.tempo.core.model.TenantId;
@@ -245,6 +246,8 @@ class CrashTest {
             }
             store.markCompacted(ACME, new Section(0, 0, T0).blockId(ACME));
             Map<BlockKey, Map<ResourceSpans, Integer>> before = StoredSpans.of(store);
+            // With it, the block-builder would skip the records.
+            store.objects().delete(PartitionCheckpoint.key(log.topic, 0));
             try (Admin admin = SpanLogKit.broker().admin()) {
                 admin.alterConsumerGroupOffsets(
                                 log.topic,
