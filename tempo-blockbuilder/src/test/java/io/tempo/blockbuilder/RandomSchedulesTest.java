@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
+import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
 import org.apache.kafka.clients.admin.NewTopic;
@@ -59,7 +60,7 @@ class RandomSchedulesTest {
     @Test
     void everySpanIsInBlocksExactlyOnce() throws Exception {
         Long only = Long.getLong("schedule.seed");
-        long first = only == null ? new Random().nextInt(1 << 30) : only;
+        long first = only == null ? Seeds.ofRun() : only;
         for (long seed = first; seed < first + (only == null ? SCHEDULES : 1); seed++) {
             try {
                 new Schedule(seed).run();

@@ -12,6 +12,7 @@ import io.tempo.core.ingest.kafka.SpanLogReader;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
+import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 import io.tempo.livestore.LiveStoreKit;
 import io.tempo.livestore.LiveStoreKit.SpanKey;
@@ -86,7 +87,7 @@ class RandomSchedulesTest {
     @Test
     void everySpanIsWithOneLiveStoreOnce() throws Exception {
         Long only = Long.getLong("schedule.seed");
-        long first = only == null ? new Random().nextInt(1 << 30) : only;
+        long first = only == null ? Seeds.ofRun() : only;
         for (long seed = first; seed < first + (only == null ? SCHEDULES : 1); seed++) {
             Schedule schedule = new Schedule(seed, directory.resolve(Long.toString(seed)));
             try {

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.Seeds;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
@@ -40,7 +41,7 @@ import java.util.stream.IntStream;
 @Timeout(120)
 final class QueriesAtOnceTest {
 
-    private static final long SEED = Long.getLong("queries.seed", System.nanoTime());
+    private static final long SEED = Long.getLong("queries.seed", Seeds.ofRun());
     private static final int QUERIES = 400;
     private static final int TENANTS = 5;
     private static final int QUERIERS = 6;

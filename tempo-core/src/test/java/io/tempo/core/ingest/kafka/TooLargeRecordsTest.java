@@ -10,6 +10,7 @@ import io.tempo.core.config.IngestConfig;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -102,7 +103,7 @@ class TooLargeRecordsTest extends SpanSinkKit<SimulatedKafka> {
 
     @Test
     void spansAreStoredOnceWhateverTheTopicTakesAtTheMoment() throws Exception {
-        long seed = Long.getLong("seed", System.nanoTime());
+        long seed = Long.getLong("seed", Seeds.ofRun());
         Random random = new Random(seed);
         topic("changing");
         Map<Long, Integer> expected = new HashMap<>();
