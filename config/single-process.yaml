@@ -69,8 +69,9 @@ overrides:
       burst_size_bytes: 10000000000
       # Traces that still grow; 0 for no limit. Tempo's default is 10000.
       max_traces_per_user: 0
-    global:
-      max_bytes_per_trace: 5000000
+    # Spans beyond this size of a trace are discarded. If it is set, it also cuts reads by id.
+    # global:
+    #   max_bytes_per_trace: 5000000
     metrics_generator:
       # Metrics of the spans, at /generator/metrics for Prometheus to scrape: docs/metrics-from-traces.md
       processors: [service-graphs, span-metrics]

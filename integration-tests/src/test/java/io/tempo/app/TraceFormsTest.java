@@ -79,7 +79,7 @@ class TraceFormsTest {
         TraceByIDResponse cut = client.trace(large, "");
         assertThat(cut.getStatus()).isEqualTo(PartialStatus.PARTIAL);
         assertThat(cut.getMessage())
-                .isEqualTo(
+                .startsWith(
                         "the trace exceeds the limit of 3000 bytes"
                                 + " (max_bytes_per_trace): its newer spans are left out");
         List<Span> kept = spans(cut.getTrace());

@@ -89,6 +89,7 @@ final class Shell implements AutoCloseable {
                         config,
                         overrides,
                         loaded.positions().containsKey(TenantSettings.RETENTION),
+                        loaded.positions().containsKey(TenantSettings.TRACE_LIMIT),
                         loaded.zeroConfig());
         server = readiness.service("server");
     }

@@ -23,14 +23,21 @@ import java.util.function.IntSupplier;
  * all where they say nothing.
  *
  * @param retentionIsSet whether somebody has written {@link #RETENTION}
+ * @param traceLimitIsSet whether {@link #TRACE_LIMIT} was configured
  * @param isUnconfigured whether there is no configuration file
  */
 record TenantSettings(
-        Config config, Overrides overrides, boolean retentionIsSet, boolean isUnconfigured)
+        Config config,
+        Overrides overrides,
+        boolean retentionIsSet,
+        boolean traceLimitIsSet,
+        boolean isUnconfigured)
         implements TenantPolicy {
 
     /** How long blocks are kept of tenants whose limits do not say so. */
     static final String RETENTION = "backend_worker.compaction.block_retention";
+
+    static final String TRACE_LIMIT = "overrides.defaults.global.max_bytes_per_trace";
 
     IngestionLimits ingestionLimits(TenantId tenant, IntSupplier distributors) {
         var ingestion = overrides.forTenant(tenant).ingestion();
@@ -44,10 +51,13 @@ record TenantSettings(
 
     QueryLimits queryLimits(TenantId tenant) {
         var limits = overrides.forTenant(tenant);
+        // A trace that pauses is counted anew at ingest, and the default must not hide its spans.
+        // An entry of the runtime file has no default: without the key, it has no limit.
+        boolean cutsTraces = traceLimitIsSet || overrides.runtimeEntry(tenant).isPresent();
         return new QueryLimits(
                 limits.read().maxSearchDuration(),
                 limits.read().maxMetricsDuration(),
-                limits.global().maxBytesPerTrace(),
+                cutsTraces ? limits.global().maxBytesPerTrace() : 0,
                 limits.read().maxBytesPerTagValuesQuery(),
                 limits.read().maxConditionGroupsPerTagQuery(),
                 limits.read().leftPadTraceIds());

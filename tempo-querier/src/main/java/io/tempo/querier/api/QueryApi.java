@@ -55,7 +55,7 @@ public final class QueryApi implements AutoCloseable {
         this.tags = new TagApi(frontend, config, limits, clock);
         this.metrics = new MetricsApi(frontend, config, limits, clock);
         this.explain = new ExplainApi(search, metrics, config);
-        this.differences = new TraceDiffApi(traces, t -> limits.apply(t).maxBytesPerTrace());
+        this.differences = new TraceDiffApi(traces);
         this.mcp =
                 config.mcpServer().enabled()
                         ? Optional.of(

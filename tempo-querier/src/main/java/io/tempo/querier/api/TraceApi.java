@@ -30,6 +30,7 @@ import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 
@@ -243,7 +244,9 @@ final class TraceApi {
     private static String tooLarge(TraceQuery query) {
         return "the trace exceeds the limit of "
                 + query.maxBytes()
-                + " bytes (max_bytes_per_trace): its newer spans are left out";
+                + " bytes (max_bytes_per_trace): its newer spans are left out. To read them, raise"
+                + " overrides.defaults.global.max_bytes_per_trace or the tenant's own limit, or"
+                + " select fewer spans with the parameter q of /api/v2/traces";
     }
 
     private TraceAnswer find(Caller caller, TraceQuery query, SpanFilter filter)
@@ -279,7 +282,7 @@ final class TraceApi {
                                             + Parameters.shown(parameters.text("mode").orElse(""))
                                             + ": expected all, ingesters, blocks or external");
                 };
-        long most = tenants.stream().mapToLong(maxBytes).max().orElse(0);
+        long most = maxBytes(tenants);
         if (where == TraceQuery.Where.RECENT_ONLY) {
             return new TraceQuery(id, where, Long.MIN_VALUE, Long.MAX_VALUE, most);
         }
@@ -297,6 +300,12 @@ final class TraceApi {
                 hasStart ? nanos(start) : Long.MIN_VALUE,
                 hasEnd ? nanos(end) : Long.MAX_VALUE,
                 most);
+    }
+
+    /** The most generous limit of some tenants; 0 if one of them has none. */
+    long maxBytes(List<TenantId> tenants) {
+        LongSummaryStatistics limits = tenants.stream().mapToLong(maxBytes).summaryStatistics();
+        return limits.getMin() == 0 ? 0 : Math.max(0, limits.getMax());
     }
 
     private static long nanos(long seconds) {

@@ -25,7 +25,6 @@ import io.tempo.querier.api.diff.TraceComparison;
 
 import java.util.List;
 import java.util.concurrent.CompletionException;
-import java.util.function.ToLongFunction;
 
 /** {@code /api/v2/traces/diff}: how two traces differ. */
 final class TraceDiffApi {
@@ -33,16 +32,9 @@ final class TraceDiffApi {
     private static final long MAX_REQUEST_BYTES = 64 << 10;
 
     private final TraceApi traces;
-    private final ToLongFunction<TenantId> maxBytes;
 
-    /**
-     * The endpoint.
-     *
-     * @param maxBytes how large both traces together may be; 0: no limit
-     */
-    TraceDiffApi(TraceApi traces, ToLongFunction<TenantId> maxBytes) {
+    TraceDiffApi(TraceApi traces) {
         this.traces = traces;
-        this.maxBytes = maxBytes;
     }
 
     /**
@@ -88,7 +80,7 @@ final class TraceDiffApi {
         id(compare);
         Trace a = fetch(base, caller);
         Trace b = fetch(compare, caller);
-        long most = caller.tenants().stream().mapToLong(maxBytes).max().orElse(0);
+        long most = traces.maxBytes(caller.tenants());
         if (most > 0 && (long) a.getSerializedSize() + b.getSerializedSize() > most) {
             throw new ApiException(
                     HttpStatus.TOO_MANY_REQUESTS,
