@@ -2,6 +2,7 @@ package io.tempo.backend.job;
 
 import io.tempo.core.block.BlockMeta;
 
+import java.util.List;
 import java.util.UUID;
 
 /** The outcome of a {@link BlockJob}. */
@@ -27,6 +28,19 @@ public sealed interface BlockJobResult {
      * @param reason names the object and the damage
      */
     record Damaged(UUID input, String reason) implements BlockJobResult {}
+
+    /**
+     * Nothing was merged, because a trace would become too large for one block.
+     *
+     * @param inputs those with its largest parts, at least one; the others may be merged
+     * @param reason names the trace and its size
+     */
+    record Oversized(List<UUID> inputs, String reason) implements BlockJobResult {
+
+        public Oversized {
+            inputs = List.copyOf(inputs);
+        }
+    }
 
     /** Another failure, which may be transient. */
     record Failed(String reason) implements BlockJobResult {}

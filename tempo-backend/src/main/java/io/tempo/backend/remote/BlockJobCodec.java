@@ -228,6 +228,13 @@ final class BlockJobCodec {
                             .setDamagedInput(input.toString())
                             .setError(reason)
                             .build();
+            case BlockJobResult.Oversized(List<UUID> inputs, String reason) -> {
+                // An older scheduler takes this for an ordinary failure.
+                UpdateJobStatusRequest.Builder refused =
+                        update(job, JobStatus.JOB_STATUS_FAILED).setError(reason);
+                inputs.forEach(input -> refused.getCompactionBuilder().addInput(input.toString()));
+                yield refused.build();
+            }
             case BlockJobResult.Failed(String reason) ->
                     update(job, JobStatus.JOB_STATUS_FAILED).setError(reason).build();
             case BlockJobResult.Returned _ ->
@@ -258,6 +265,11 @@ final class BlockJobCodec {
         }
         if (update.getReturned()) {
             return new BlockJobResult.Returned();
+        }
+        if (update.getCompaction().getInputCount() > 0) {
+            return new BlockJobResult.Oversized(
+                    update.getCompaction().getInputList().stream().map(UUID::fromString).toList(),
+                    update.getError());
         }
         return update.getDamagedInput().isEmpty()
                 ? new BlockJobResult.Failed(update.getError())

@@ -235,6 +235,8 @@ final class ActiveScheduler {
                 case BlockJobResult.Unchanged(long found) -> unchanged(job, found);
                 case BlockJobResult.Damaged(UUID input, String reason) ->
                         fail(job, List.of(input), "block " + input + " cannot be read: " + reason);
+                case BlockJobResult.Oversized(List<UUID> inputs, String reason) ->
+                        keepApart(job, inputs, reason);
                 case BlockJobResult.Failed(String reason) -> fail(job, job.inputs(), reason);
                 case BlockJobResult.Returned _ -> giveBack(job);
             }
@@ -303,6 +305,18 @@ final class ActiveScheduler {
             }
         }
         ended(job, true, "%,d traces found, nothing written".formatted(found));
+    }
+
+    /** Ends a merge that was refused. Its other inputs are planned again without back-off. */
+    private void keepApart(RunningJob job, List<UUID> blocks, String reason) throws IOException {
+        ledger.change(state -> state.without(job));
+        merges.keepApart(blocks);
+        ended(job, true, "not merged: " + reason);
+        LOG.info(
+                "blocks {} of tenant {} will not be merged further: {}; queries still read them",
+                blocks,
+                job.tenant(),
+                reason);
     }
 
     private static Redaction withFound(Redaction redaction, RunningJob job, long found) {

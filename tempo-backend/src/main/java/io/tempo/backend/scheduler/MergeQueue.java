@@ -36,6 +36,12 @@ final class MergeQueue {
     /** Blocks of received data that may be merged. */
     private final Set<UUID> takenIn = new HashSet<>();
 
+    /**
+     * Blocks with a large part of an oversized trace, which are merged no further. Not stored: the
+     * workers of a new lease holder find them again without writing anything.
+     */
+    private final Set<UUID> keptApart = new HashSet<>();
+
     private long takenInAt;
     private long plannedAt;
     private boolean begun;
@@ -83,6 +89,11 @@ final class MergeQueue {
         return partlyExpired;
     }
 
+    /** Excludes blocks from merges; retention and redaction still rewrite them singly. */
+    void keepApart(List<UUID> blocks) {
+        keptApart.addAll(blocks);
+    }
+
     /** Notes that the blocks have changed; callable from any thread. */
     void changed() {
         changed = true;
@@ -127,6 +138,7 @@ final class MergeQueue {
             }
         }
         partlyExpired.retain(all);
+        keptApart.retainAll(all);
         hasManyBlocks = all.size() > context.settings().manyBlocks();
     }
 
@@ -172,7 +184,9 @@ final class MergeQueue {
         Instant asOf = holds.trustedTime(tenant, policy);
         List<Merge> merges = new ArrayList<>();
         Set<BlockMeta> merged = new HashSet<>();
-        for (List<BlockMeta> inputs : select(free, policy, retentionSince)) {
+        List<BlockMeta> mergeable =
+                free.stream().filter(block -> !keptApart.contains(block.blockId())).toList();
+        for (List<BlockMeta> inputs : select(mergeable, policy, retentionSince)) {
             BlockMeta last = Collections.max(inputs, Comparator.comparing(BlockMeta::endTime));
             Lifetime lifetime = policy.retention().of(last, retentionSince);
             merges.add(new Merge(tenant, inputs, lifetime.expired(asOf), asOf));

@@ -12,6 +12,7 @@ import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.block.merge.DamagedInputException;
 import io.tempo.core.block.merge.DropFilter;
+import io.tempo.core.block.merge.OversizedTrace;
 import io.tempo.core.config.BlockConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -30,6 +31,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** Runs jobs, one at a time. */
@@ -76,7 +78,8 @@ public final class BlockRewriter {
     public BlockJobResult run(BlockJob job) {
         BlockJobResult result = attempt(job);
         if (result instanceof BlockJobResult.Rewritten
-                || result instanceof BlockJobResult.Unchanged) {
+                || result instanceof BlockJobResult.Unchanged
+                || result instanceof BlockJobResult.Oversized) {
             return result;
         }
         boolean interrupted = Thread.interrupted() || result instanceof BlockJobResult.Returned;
@@ -122,6 +125,21 @@ public final class BlockRewriter {
     /** Writes the new block; {@code filter} is null if all traces stay. */
     private BlockJobResult merge(BlockJob job, List<BlockReader> inputs, DropFilter filter)
             throws IOException {
+        // Rewriting a single block joins nothing, and a redaction must not be refused.
+        Optional<OversizedTrace> oversized =
+                inputs.size() > 1
+                        ? OversizedTrace.find(inputs, OversizedTrace.MAX_BYTES)
+                        : Optional.empty();
+        if (oversized.isPresent()) {
+            OversizedTrace trace = oversized.get();
+            return new BlockJobResult.Oversized(
+                    trace.blocks(),
+                    "trace %s would have about %d MiB in one block, the limit is %d MiB"
+                            .formatted(
+                                    trace.id().toHex(),
+                                    Math.ceilDiv(trace.bytes(), 1 << 20),
+                                    OversizedTrace.MAX_BYTES >> 20));
+        }
         BlockMerger.Merged merged = new BlockMerger(spec(job), filter, store::create).merge(inputs);
         metrics.rewritten(job, merged);
         return new BlockJobResult.Rewritten(merged.meta());

@@ -13,26 +13,37 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.BlockStore;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Finds the matching traces of a block as searches do: a trace with a matching part is assembled
- * from all blocks and must match as a whole. For one thread.
+ * from all blocks and must match as a whole. If it is too large for that, the matching part
+ * decides. For one thread.
  */
 final class RedactionSearch {
 
-    /** Spans that are assembled before they are evaluated. */
-    private static final int MOST_SPANS = 100_000;
+    private static final Logger LOG = LoggerFactory.getLogger(RedactionSearch.class);
+
+    /** Memory of the traces that are assembled before they are evaluated together. */
+    private static final long BATCH_BYTES = 16 << 20;
+
+    /** No further part of a trace is added beyond this much memory. */
+    private static final long MOST_BYTES = 80 << 20;
 
     private final BlockStore store;
     private final DropFilter filter;
     private final List<BlockMeta> others;
-    private final List<TraceId> found = new ArrayList<>();
+    private final Set<TraceId> found = new LinkedHashSet<>();
     private SpanColumnsBuilder together = new SpanColumnsBuilder();
 
     /**
@@ -63,36 +74,49 @@ final class RedactionSearch {
                 TraceId id = table.traceId(t);
                 long start = table.numbers(NumberField.TRACE_START)[t];
                 long end = start + table.numbers(NumberField.TRACE_DURATION)[t];
-                List<SpanColumns> elsewhere = elsewhere(id, start, end);
-                if (elsewhere.isEmpty()) {
+                if (!assemble(block, id, start, end)) {
                     found.add(id);
-                } else {
-                    add(block.findTrace(id));
-                    elsewhere.forEach(this::add);
                 }
-                if (together.spanCount() >= MOST_SPANS) {
+                if (together.memoryBytes() >= BATCH_BYTES) {
                     judge();
                 }
             }
         }
         judge();
-        return found;
+        return List.copyOf(found);
     }
 
-    private List<SpanColumns> elsewhere(TraceId id, long startNanos, long endNanos)
+    /** Adds all parts of a trace; false if no other block has one, or if they are too large. */
+    private boolean assemble(BlockReader block, TraceId id, long startNanos, long endNanos)
             throws IOException {
         Instant start = Instant.ofEpochSecond(0, startNanos);
         Instant end = Instant.ofEpochSecond(0, endNanos);
-        List<SpanColumns> parts = new ArrayList<>();
+        List<BlockReader> elsewhere = new ArrayList<>();
         for (BlockMeta other : others) {
             if (BlockJob.isNear(other, start, end) && store.mayContain(other, id)) {
-                SpanColumns part = store.open(other).findTrace(id);
-                if (part != null) {
-                    parts.add(part);
+                BlockReader reader = store.open(other);
+                if (reader.contains(id)) {
+                    elsewhere.add(reader);
                 }
             }
         }
-        return parts;
+        if (elsewhere.isEmpty()) {
+            return false;
+        }
+        add(block.findTrace(id));
+        for (BlockReader reader : elsewhere) {
+            if (together.memoryBytes() > MOST_BYTES) {
+                LOG.warn(
+                        "a trace of tenant {} is too large to evaluate a redaction's query on all"
+                                + " its spans; it counts as a match because its part in block {}"
+                                + " matches",
+                        block.meta().tenantId(),
+                        block.meta().blockId());
+                return false;
+            }
+            add(reader.findTrace(id));
+        }
+        return true;
     }
 
     private void add(SpanColumns part) {

@@ -116,6 +116,7 @@ class SchedulerClientTest {
                         new BlockJobResult.Rewritten(null),
                         new BlockJobResult.Unchanged(0),
                         new BlockJobResult.Damaged(UUID.randomUUID(), "torn"),
+                        new BlockJobResult.Oversized(List.of(UUID.randomUUID()), "40 MiB"),
                         new BlockJobResult.Failed("the disk is full"),
                         new BlockJobResult.Returned());
         for (BlockJobResult result : results) {

@@ -35,6 +35,14 @@ final class ByteSink extends OutputStream {
         size = 0;
     }
 
+    /** Clears the content, and frees the array if it is larger than {@code mostBytes}. */
+    void clearAndShrink(int mostBytes) {
+        clear();
+        if (bytes.length > mostBytes) {
+            bytes = new byte[0];
+        }
+    }
+
     @Override
     public void write(int value) {
         reserve(1);

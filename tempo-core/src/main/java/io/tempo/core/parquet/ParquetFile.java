@@ -404,6 +404,22 @@ public final class ParquetFile {
         return new Pages(dictionary, pages);
     }
 
+    /** The offset index of a chunk; null if it has none. */
+    PageOffsets offsets(ChunkMeta chunk) throws IOException {
+        return indexes.offsets(chunk, fetcher);
+    }
+
+    /** The decompressed size of each data page, from its header. */
+    int[] uncompressedPageBytes(ChunkMeta chunk, PageOffsets offsets) throws IOException {
+        Fetcher.Slice slice = fetcher.fetch(chunk, chunk.start(), chunk.length());
+        fetcher.release(chunk);
+        int[] sizes = new int[offsets.pages()];
+        for (int page = 0; page < sizes.length; page++) {
+            sizes[page] = indexedPage(chunk, offsets, page, slice).uncompressed();
+        }
+        return sizes;
+    }
+
     private static Page indexedPage(
             ChunkMeta chunk, PageOffsets offsets, int page, Fetcher.Slice slice)
             throws ParquetException {

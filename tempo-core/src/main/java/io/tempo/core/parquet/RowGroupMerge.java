@@ -179,6 +179,8 @@ final class RowGroupMerge {
         } else {
             definition = copyRequired(leaf, shape, data);
         }
+        // A large page is copied twice more while it is written, so its sources are freed first.
+        Arrays.fill(data, null);
         out.writeColumn(leaf.ordinal(), leafData(leaf, shape, definition), distinct);
         values.end();
     }

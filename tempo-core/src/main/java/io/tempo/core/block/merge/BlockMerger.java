@@ -69,7 +69,7 @@ public final class BlockMerger {
      * @param filter selects the traces to drop; null keeps all
      * @param output where the block goes
      * @param memoryBytes the approximate heap limit of a merge; with less, row groups get smaller.
-     *     A single trace that needs more exceeds the limit
+     *     A single trace that needs more exceeds the limit: see {@link OversizedTrace#find}
      */
     public BlockMerger(BlockSpec spec, DropFilter filter, Output output, long memoryBytes) {
         this.spec = requireNonNull(spec, "spec");

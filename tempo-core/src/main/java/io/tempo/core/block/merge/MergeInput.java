@@ -96,7 +96,7 @@ final class MergeInput {
     }
 
     /** How many spans each trace has. */
-    private static int[] spans(RowRange range) throws IOException {
+    static int[] spans(RowRange range) throws IOException {
         int leaf = range.schema.serviceStatsSpanCount;
         int[] spans = new int[range.rows()];
         long total = 0;
