@@ -19,7 +19,7 @@ class AccessibilityTest {
         "?p=explore&tab=explain, .operations",
         "?p=map, .calls",
         "?p=live, .found",
-        "?p=status, .config pre"
+        "?p=status, .state ~ .config pre"
     })
     void isForEverybody(String view, String awaited, Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/" + view));

@@ -63,6 +63,29 @@ final class Browser implements AutoCloseable {
               && read(element).replace(/[^\\S\\n]+/g, ' ').includes(text)) ?? null;
             """;
 
+    /** Counts the requests of a page; runs before its own scripts. */
+    private static final String COUNT_REQUESTS =
+            """
+            window.requests = { started: 0, ended: 0 };
+            window.fetch = (fetch => (...request) => {
+              requests.started++;
+              return fetch(...request).finally(() => requests.ended++);
+            })(window.fetch);
+            """;
+
+    /**
+     * Checks that a page is idle for two frames. Preact runs effects, which add key listeners and
+     * reset selections, only after a frame; and a response may move or replace any element. A
+     * search that waits for a sign-in does not count as running.
+     */
+    private static final String IS_IDLE =
+            """
+            const frame = () => new Promise(done => requestAnimationFrame(() => setTimeout(done)));
+            const ended = requests.ended;
+            return frame().then(frame).then(() => requests.started === ended
+                && !document.querySelector('body:not(:has(dialog[open])) :is(.progress.running, .older)'));
+            """;
+
     private final ChromeDriver driver;
 
     /** The driver kills only the process that it started, which on Debian is a wrapper script. */
@@ -88,6 +111,7 @@ final class Browser implements AutoCloseable {
         processes = ProcessHandle.current().descendants().filter(p -> !others.contains(p)).toList();
         driver.manage().timeouts().scriptTimeout(HANGS);
         size(1440, 900);
+        runFirst(COUNT_REQUESTS);
     }
 
     /**
@@ -120,6 +144,18 @@ final class Browser implements AutoCloseable {
         driver.get(address);
     }
 
+    /** An open page of a test's own server. */
+    interface Visit extends AutoCloseable {
+        /** Leaves the page, which would poll the stopping server and log its refusals. */
+        @Override
+        void close();
+    }
+
+    Visit visit(String address) {
+        open(address);
+        return () -> open("about:blank");
+    }
+
     String address() {
         return driver.getCurrentUrl();
     }
@@ -129,6 +165,7 @@ final class Browser implements AutoCloseable {
     }
 
     void back() {
+        awaitIdle();
         driver.navigate().back();
     }
 
@@ -176,22 +213,36 @@ final class Browser implements AutoCloseable {
                 .until(d -> (Boolean) driver.executeScript(script, part));
     }
 
+    private void awaitIdle() {
+        new WebDriverWait(driver, HANGS, Duration.ofMillis(50))
+                .withMessage(() -> "the page is still loading: " + text())
+                .until(d -> (Boolean) driver.executeScript(IS_IDLE));
+    }
+
+    /** As {@link #see}, once the page is ready for input. */
+    private WebElement target(String selector, String text) {
+        see(selector, text);
+        awaitIdle();
+        return see(selector, text);
+    }
+
     void click(String selector, String text) {
-        see(selector, text).click();
+        target(selector, text).click();
     }
 
     /** Replaces the text of a field, then presses Enter. */
     void enter(String selector, String text) {
-        WebElement field = see(selector, "");
+        WebElement field = target(selector, "");
         field.sendKeys(Keys.chord(Keys.CONTROL, "a"), Keys.DELETE, text, Keys.ENTER);
     }
 
     void type(String selector, CharSequence... keys) {
-        see(selector, "").sendKeys(keys);
+        target(selector, "").sendKeys(keys);
     }
 
     /** Types at the cursor, as a user does; the driver would first move to the end of the text. */
     void press(CharSequence... keys) {
+        awaitIdle();
         new Actions(driver).sendKeys(keys).perform();
     }
 
@@ -308,6 +359,7 @@ final class Browser implements AutoCloseable {
      * @param rules the axe-core rules to check; all if empty
      */
     void checkAccessibility(String... rules) {
+        awaitIdle();
         if (!(Boolean) driver.executeScript("return 'axe' in window")) {
             driver.executeScript(AXE);
         }

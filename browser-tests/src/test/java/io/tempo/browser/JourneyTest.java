@@ -180,8 +180,8 @@ class JourneyTest {
     @Test
     void whereThereAreSeveralTenantsItAsksForOne(Browser browser, @TempDir Path others)
             throws Exception {
-        try (RunningTempo shared = new RunningTempo(others, "multitenancy_enabled: true")) {
-            browser.open(shared.address("/"));
+        try (RunningTempo shared = new RunningTempo(others, "multitenancy_enabled: true");
+                var _ = browser.visit(shared.address("/"))) {
             browser.enter("input[name=tenant]", "team-a");
             browser.see(".tenant", "team-a");
             browser.see(".command", "-H 'X-Scope-OrgID: team-a'");
@@ -193,8 +193,8 @@ class JourneyTest {
 
     @Test
     void theStatusShowsTheInstances(Browser browser, @TempDir Path others) throws Exception {
-        try (RunningTempo peer = new RunningTempo(others, "peers: {enabled: true}")) {
-            browser.open(peer.address("/"));
+        try (RunningTempo peer = new RunningTempo(others, "peers: {enabled: true}");
+                var _ = browser.visit(peer.address("/"))) {
             browser.click("nav a", "Status");
             browser.see(".instances td", "this instance");
             browser.see(".instances small", "log: local");

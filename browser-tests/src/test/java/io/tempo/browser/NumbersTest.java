@@ -146,6 +146,8 @@ class NumbersTest {
             checkQuantile(row.get(4), calls, 0.95);
         }
         for (String callee : List.of("orders", "postgresql orders", "bank.example")) {
+            // Rows with equal counts have no fixed order.
+            rows = browser.rows(".calls tbody tr");
             int row = 0;
             while (!rows.get(row).get(1).equals(callee)) {
                 row++;

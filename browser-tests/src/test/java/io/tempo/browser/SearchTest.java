@@ -68,6 +68,7 @@ class SearchTest {
         browser.see(".waterfall:focus", "");
         browser.back();
         assertThat(browser.see(".found a:focus", "").getDomAttribute("href")).isEqualTo(result);
+        browser.see("#query", "");
         browser.press("/");
         browser.press("http.response.status_code=503", Keys.ENTER);
         browser.see(".builder .chip", "span.http.response.status_code = 503");

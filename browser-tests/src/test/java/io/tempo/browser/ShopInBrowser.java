@@ -44,10 +44,9 @@ final class ShopInBrowser implements ParameterResolver, BeforeAllCallback, After
     @Override
     public void afterEach(ExtensionContext context) {
         Browser browser = shared(context).browser;
-        // Pages keep polling for recent traces and the status, also on a test's own server, which
-        // may have just stopped.
+        // Pages keep polling for recent traces and the status.
         browser.open("about:blank");
-        browser.checkLogs("net::ERR_CONNECTION_REFUSED");
+        browser.checkLogs();
     }
 
     private static Shared shared(ExtensionContext context) {

@@ -8,6 +8,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.Server;
 
+import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.tempo.core.auth.TokenSecrets;
 
 import org.junit.jupiter.api.AfterEach;
@@ -45,6 +46,21 @@ class SignInTest {
                 .until(check -> assertDoesNotThrow(check::call));
     }
 
+    /**
+     * Starts a search without results in one action. Typing would request suggestions, and their
+     * refusal would open the dialog in the middle of the text.
+     */
+    private static void searchForNothing(Browser browser) {
+        browser.click(".builder select option[value=ok]", "");
+    }
+
+    /** Spans so old that a page does not poll for more of their trace. */
+    private static ExportTraceServiceRequest oldCheckout() {
+        Shop shop = new Shop(3);
+        shop.checkout((System.currentTimeMillis() - 300_000) * 1_000_000, false, false);
+        return shop.request();
+    }
+
     private Path writeToken(String secret) throws IOException {
         return Files.writeString(
                 folder.resolve("tokens.yaml"),
@@ -55,9 +71,9 @@ class SignInTest {
     @Test
     void aTokenIsAskedForOnceAndTheViewOutlastsIt(Browser browser) throws Exception {
         String auth = "auth: {tokens_file: '%s'}".formatted(writeToken("first"));
-        try (RunningTempo tempo = new RunningTempo(folder, "multitenancy_enabled: true", auth)) {
-            tempo.send(Shop.busy(5, 60), "Authorization", "Bearer first", "X-Scope-OrgID", "shop");
-            browser.open(tempo.address("/"));
+        try (RunningTempo tempo = new RunningTempo(folder, "multitenancy_enabled: true", auth);
+                var _ = browser.visit(tempo.address("/"))) {
+            tempo.send(oldCheckout(), "Authorization", "Bearer first", "X-Scope-OrgID", "shop");
             browser.enter("input[name=token]", "wrong");
             browser.see("dialog [role=alert]", "invalid token");
             browser.checkAccessibility();
@@ -77,7 +93,7 @@ class SignInTest {
                     () ->
                             tempo.get("/api/echo", "Authorization", "Bearer first").statusCode()
                                     == 401);
-            browser.enter("#query", "{ name = \"none\" }");
+            searchForNothing(browser);
             browser.see("dialog h2", "Sign in");
             browser.see(".found", "web");
             browser.enter("input[name=token]", "second");
@@ -99,18 +115,23 @@ class SignInTest {
                         .connectionDrainDuration(Duration.ZERO)
                         .serviceUnder(
                                 "/",
-                                (ctx, request) ->
-                                        refusal.get() == null
-                                                        || request.path().matches(".*\\.(js|css)")
-                                                ? upstream.execute(request)
-                                                : refusal.get().get())
+                                (ctx, request) -> {
+                                    Supplier<HttpResponse> current = refusal.get();
+                                    return current == null
+                                                    || request.path()
+                                                            .matches(".*\\.(js|css|svg|woff2)")
+                                            ? upstream.execute(request)
+                                            : current.get();
+                                })
                         .build();
         proxy.start().join();
-        try {
-            browser.open("http://localhost:" + proxy.activeLocalPort() + "/ui/");
+        // The page would poll for more spans of newer traces.
+        long end = System.currentTimeMillis() / 1000 - 60;
+        String page = "/ui/?start=%d&end=%d".formatted(end - 3600, end);
+        try (var _ = browser.visit("http://localhost:" + proxy.activeLocalPort() + page)) {
             browser.see(".found", "POST /checkout");
             refusal.set(() -> HttpResponse.of(HttpStatus.UNAUTHORIZED));
-            browser.enter("#query", "{ name = \"none\" }");
+            searchForNothing(browser);
             browser.see("dialog a", "Sign in again");
             browser.see(".found", "POST /checkout");
 
@@ -121,7 +142,7 @@ class SignInTest {
             browser.click("dialog button", "Continue");
             await(() -> browser.count(".found b") == 0);
         } finally {
-            browser.open("data:,");
+
             proxy.stop().join();
         }
     }
