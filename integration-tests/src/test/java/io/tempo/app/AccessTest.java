@@ -169,7 +169,7 @@ final class AccessTest {
                     zipkin: {endpoint: "localhost:0"}
                     jaeger: {protocols: {%3$s thrift_http: {endpoint: "localhost:0"}, grpc: {endpoint: "localhost:0"}}}
                 query_frontend: {mcp_server: {enabled: true}}
-                live_store: {wal: {path: "%1$s/live-%2$d"}}
+                live_store: {wal: {path: "%1$s/live-%2$d"}, shutdown_marker_dir: "%1$s/markers-%2$d"}
                 storage: {trace: {backend: local, local: {path: "%1$s/blocks"}}}
                 multitenancy_enabled: true
                 """

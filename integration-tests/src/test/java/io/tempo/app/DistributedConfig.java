@@ -86,7 +86,8 @@ final class DistributedConfig {
                         .replace(":4318\"", ":0\"")
                         .replace(
                                 "live_store:\n",
-                                "live_store:\n  ring:\n    instance_id: live-store-zone-a-0\n")
+                                "live_store:\n  shutdown_marker_dir: /var/tempo/markers\n"
+                                        + "  ring:\n    instance_id: live-store-zone-a-0\n")
                         .replace("/var/tempo", files.toString());
         for (String addition : more) {
             int head = addition.indexOf('\n') + 1;

@@ -40,7 +40,7 @@ final class ListenerKeysTest {
                 server: {http_listen_address: localhost, http_listen_port: 0,
                   grpc_listen_address: localhost, grpc_listen_port: 0,
                   http_server_read_timeout: 1s, http_server_write_timeout: 1h,
-                  grpc_server_keepalive_time: 1s, grpc_server_keepalive_timeout: 1s}
+                  grpc_server_keepalive_time: 1s, grpc_server_keepalive_timeout: 10s}
                 internal_server: {enable: true, http_listen_address: localhost, http_listen_port: %2$d}
                 distributor: {receivers: {otlp: {protocols: {http: {endpoint: "localhost:0"}}}}}
                 live_store: {wal: {path: "%1$s/live"}}

@@ -145,33 +145,41 @@ final class MonitoringTest {
             for (String panel : panels()) {
                 Eventually.until(panel, () -> !prometheus.query(panel).isEmpty());
             }
-            List<String> firing = new ArrayList<>();
-            for (YamlNode.Mapping rule : rules()) {
-                if (!prometheus.query(((YamlNode.Scalar) rule.get("expr")).text()).isEmpty()) {
-                    firing.add(((YamlNode.Scalar) rule.get("alert")).text());
-                }
-            }
-            assertThat(firing)
-                    .contains("TempoSpansDiscarded", "TempoAttributesTruncated")
-                    .doesNotContain("TempoRecordsLost", "TempoOverridesNotLoaded");
-
-            assertThat(prometheus.query("tempo_request_duration_seconds_count"))
-                    .extracting(
-                            s ->
-                                    s.label("method")
-                                            + " "
-                                            + s.label("route")
-                                            + " "
-                                            + s.label("status_code"))
-                    .contains(
-                            "GET api_v2_search_tag_tagname_values 200",
-                            "GET api_traces_traceid 404",
-                            "GET other 404",
-                            "GET querier_api_v2_search_tag_tagname_values 200")
-                    .anyMatch(labels -> labels.matches("gRPC /[\\w.]+/\\w+ success"));
-            String retention = "tempo_limits_overrides{user='shop', limit_name='block_retention'}";
-            assertThat(prometheus.value("max(" + retention + ")")).isEqualTo(1.728e14);
+            // The last requests may not have been scraped yet, and a late scrape hides all series.
+            Eventually.passes("the expected alerts fire", () -> checkAlerts(prometheus));
+            Eventually.passes("requests and limits are scraped", () -> checkSeries(prometheus));
         }
+    }
+
+    private static void checkAlerts(PrometheusServer prometheus) throws IOException {
+        List<String> firing = new ArrayList<>();
+        for (YamlNode.Mapping rule : rules()) {
+            if (!prometheus.query(((YamlNode.Scalar) rule.get("expr")).text()).isEmpty()) {
+                firing.add(((YamlNode.Scalar) rule.get("alert")).text());
+            }
+        }
+        assertThat(firing)
+                .contains("TempoSpansDiscarded", "TempoAttributesTruncated")
+                .doesNotContain("TempoRecordsLost", "TempoOverridesNotLoaded");
+    }
+
+    private static void checkSeries(PrometheusServer prometheus) {
+        assertThat(prometheus.query("tempo_request_duration_seconds_count"))
+                .extracting(
+                        s ->
+                                s.label("method")
+                                        + " "
+                                        + s.label("route")
+                                        + " "
+                                        + s.label("status_code"))
+                .contains(
+                        "GET api_v2_search_tag_tagname_values 200",
+                        "GET api_traces_traceid 404",
+                        "GET other 404",
+                        "GET querier_api_v2_search_tag_tagname_values 200")
+                .anyMatch(labels -> labels.matches("gRPC /[\\w.]+/\\w+ success"));
+        String retention = "tempo_limits_overrides{user='shop', limit_name='block_retention'}";
+        assertThat(prometheus.value("max(" + retention + ")")).isEqualTo(1.728e14);
     }
 
     /** Spans with a long attribute and an invalid one, in several blocks; queries; a redaction. */
@@ -199,7 +207,9 @@ final class MonitoringTest {
                 });
         Eventually.passes(
                 "a query is answered", () -> client.json("/api/v2/search/tag/span.team/values"));
-        client.get("/api/traces/ffffffff");
+        Eventually.until(
+                "a trace is known to be absent",
+                () -> client.get("/api/traces/ffffffff").statusCode() == 404);
         client.get("/no/such/page");
         call(client, "POST", "/api/redactions", "{'query': '{}', 'dryRun': true}");
     }

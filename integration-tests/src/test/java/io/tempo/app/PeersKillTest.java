@@ -6,6 +6,7 @@ import io.tempo.core.files.FileTrees;
 import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FixedPorts;
+import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.S3TestServer;
 
 import org.junit.jupiter.api.AfterEach;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,7 +24,8 @@ import java.util.OptionalLong;
 
 /** Three processes with {@code peers.log: bucket} and a real S3 server. */
 class PeersKillTest {
-    private static final int REQUESTS_PER_SENDER = 200;
+    /** Senders are stopped long before this, also on a busy machine. */
+    private static final int REQUESTS_PER_SENDER = 1000;
 
     @TempDir private Path folder;
     private final List<ChildJvm> processes = new ArrayList<>();
@@ -91,17 +94,35 @@ class PeersKillTest {
             first.awaitAcknowledged(120);
             processes.get(2).kill();
             FileTrees.delete(disk(2));
-            assertThat(clients.get(0).wholeCount("{}")).as("a partial answer").isEmpty();
+            checkNoAnswerHidesTheLoss(load);
             first.awaitAcknowledged(load.acknowledgedRequests() + 30);
         }
 
         checkEachSpanIsThereOnce(load, clients.get(0));
         checkEachSpanIsThereOnce(load, clients.get(1));
-        assertThat(processes.get(0).output() + processes.get(1).output())
-                .contains("taking over the log of");
+        checkALogWasTakenOver();
 
         assertThat(processes.get(0).terminate()).isZero();
         checkEachSpanIsThereOnce(load, clients.get(1));
+    }
+
+    /** An answer is partial, unless the query was so slow that the takeover came first. */
+    private void checkNoAnswerHidesTheLoss(Load load) throws Exception {
+        long acknowledged = acknowledgedSpans(load);
+        OptionalLong count = clients.get(0).wholeCount("{}");
+        if (count.isPresent()) {
+            checkALogWasTakenOver();
+            assertThat(count.getAsLong()).isBetween(acknowledged, load.sentSpans());
+        }
+    }
+
+    private void checkALogWasTakenOver() {
+        assertThat(processes.get(0).output() + processes.get(1).output())
+                .contains("taking over the log of");
+    }
+
+    private static long acknowledgedSpans(Load load) {
+        return load.acknowledged().values().stream().mapToLong(n -> n).sum();
     }
 
     private static void checkEachSpanIsThereOnce(Load load, TempoClient client) throws Exception {
@@ -112,12 +133,15 @@ class PeersKillTest {
                                 () -> client.wholeCount("{}"),
                                 OptionalLong::isPresent)
                         .orElseThrow();
-        assertThat(count)
-                .isBetween(
-                        load.acknowledged().values().stream().mapToLong(n -> n).sum(),
-                        load.sentSpans());
+        assertThat(count).isBetween(acknowledgedSpans(load), load.sentSpans());
+        HttpResponse<String> search =
+                Eventually.value(
+                        "a search is whole",
+                        () -> client.get(TempoClient.searchPath("{}")),
+                        response -> response.headers().firstValue("x-tempo-partial").isEmpty());
+        assertThat(search.statusCode()).as(search.body()).isEqualTo(200);
         // Fails for a trace with spans twice.
-        load.check(client.search("{}"), load.acknowledged());
+        load.check(Golden.parse(search.body()), load.acknowledged());
         load.checkById(client, 20);
     }
 }

@@ -139,7 +139,12 @@ class PeersTest {
         start(
                 3,
                 "bucket",
-                "overrides: {defaults: {metrics_generator: {processors: [service-graphs]}}}");
+                """
+                overrides: {defaults: {metrics_generator: {processors: [service-graphs]}}}
+                metrics_generator:
+                  metrics_ingestion_time_range_slack: 10m
+                  processor: {service_graphs: {wait: 10m}}
+                """);
         String cursor = clients.get(2).json("/api/search?cursor=0").path("cursor").asText();
         send(0, side(false));
         send(1, side(true));
