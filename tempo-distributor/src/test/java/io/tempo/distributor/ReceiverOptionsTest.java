@@ -23,11 +23,15 @@ import java.util.List;
 /**
  * Paths, time-outs and keep-alive. A time-out without effect leaves a test waiting, and failing.
  */
-@Timeout(value = 25, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ReceiverOptionsTest {
 
     private static final String HTTP = "otlp.protocols.http";
     private static final String HTTP2_START = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0";
+
+    /** Below the default {@code write_timeout}, which must not pass for the configured one. */
+    private static final int SILENCE_MILLIS = 25_000;
+
     private static final int SETTINGS = 4;
     private static final int PING = 6;
 
@@ -46,6 +50,7 @@ class ReceiverOptionsTest {
                                 InetAddress.getLoopbackAddress(),
                                 receivers.port("otlp.protocols." + protocol))) {
             socket.getOutputStream().write(sent.getBytes(StandardCharsets.ISO_8859_1));
+            socket.setSoTimeout(SILENCE_MILLIS);
             return socket.getInputStream().readAllBytes();
         }
     }

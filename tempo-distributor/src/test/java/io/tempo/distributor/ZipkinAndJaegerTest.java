@@ -175,6 +175,7 @@ class ZipkinAndJaegerTest {
         try (JaegerTracer tracer =
                 new JaegerTracer.Builder("shop")
                         .withSampler(new ConstSampler(true))
+                        .withTag("hostname", "till-1")
                         .withReporter(
                                 new RemoteReporter.Builder()
                                         .withSender(sender)
@@ -201,7 +202,7 @@ class ZipkinAndJaegerTest {
         assertThat(parent.span().getKind()).isEqualTo(Span.SpanKind.SPAN_KIND_SERVER);
         assertThat(parent.resource())
                 .containsEntry("service.name", "shop")
-                .containsKey("host.name");
+                .containsEntry("host.name", "till-1");
     }
 
     @Test
