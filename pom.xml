@@ -298,6 +298,10 @@
             <io.netty.jfr.enabled>false</io.netty.jfr.enabled>
             <!-- Keys of tests need no protection, which would cost 10,000 rounds of hashing for each TLS connection. -->
             <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
+            <!-- Armeria's defaults for clients, of 1 to 15 seconds, are too short for a first TLS handshake beside other tests. -->
+            <com.linecorp.armeria.defaultConnectTimeoutMillis>60000</com.linecorp.armeria.defaultConnectTimeoutMillis>
+            <com.linecorp.armeria.defaultWriteTimeoutMillis>60000</com.linecorp.armeria.defaultWriteTimeoutMillis>
+            <com.linecorp.armeria.defaultResponseTimeoutMillis>180000</com.linecorp.armeria.defaultResponseTimeoutMillis>
             <jqwik.database>${project.build.directory}/jqwik-database</jqwik.database>
           </systemPropertyVariables>
         </configuration>
