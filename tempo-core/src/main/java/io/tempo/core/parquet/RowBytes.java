@@ -6,29 +6,37 @@ import io.tempo.core.parquet.schema.PhysicalType;
 
 import java.io.IOException;
 
-/** Estimates the decoded size of single rows without decompressing large strings. */
+/**
+ * The approximate decoded size of each row of a row group, with repeated strings counted each time.
+ * Large strings are not decompressed for it. Immutable.
+ */
 public final class RowBytes {
 
-    private RowBytes() {}
+    private final long[] bytes;
+
+    /** For each row, the bytes of its pages that {@link #bytes} has under another row. */
+    private final long[] shared;
+
+    private RowBytes(int rows) {
+        bytes = new long[rows];
+        shared = new long[rows];
+    }
 
     /**
-     * The approximate bytes of each row of a row group, with repeated strings counted each time.
-     *
-     * <p>A leaf of strings above {@code measuredBytes} is measured. Where it has no dictionary,
-     * each row counts as its whole page, which has to be decompressed to read the row. All other
-     * leaves are divided among the rows by their weights.
+     * Estimates a row group. Leaves of strings above {@code measuredBytes} are measured; the others
+     * are divided among the rows by their weights.
      *
      * @param weights one for each row
      * @throws ParquetException if the file is damaged
      */
-    public static long[] of(ParquetFile file, int rowGroup, int[] weights, long measuredBytes)
+    public static RowBytes of(ParquetFile file, int rowGroup, int[] weights, long measuredBytes)
             throws IOException {
-        long[] bytes = new long[file.rows(rowGroup)];
+        RowBytes rows = new RowBytes(file.rows(rowGroup));
         long divided = 0;
         for (Leaf leaf : file.schema().leaves()) {
             ChunkMeta chunk = file.chunk(rowGroup, leaf.ordinal());
             if (file.mayHaveValues(rowGroup, leaf.ordinal())
-                    && !measure(file, chunk, measuredBytes, bytes)) {
+                    && !rows.measure(file, chunk, measuredBytes)) {
                 divided += file.decodedBytes(rowGroup, leaf.ordinal());
             }
         }
@@ -37,15 +45,27 @@ public final class RowBytes {
             total += weight;
         }
         double perWeight = (double) divided / Math.max(1, total);
-        for (int row = 0; row < bytes.length; row++) {
-            bytes[row] += (long) (perWeight * weights[row]);
+        for (int row = 0; row < weights.length; row++) {
+            rows.bytes[row] += (long) (perWeight * weights[row]);
         }
-        return bytes;
+        return rows;
+    }
+
+    /**
+     * A row's share of the row group. A page without a dictionary counts for its last row, because
+     * writers end a page with the row that fills it.
+     */
+    public long likely(int row) {
+        return bytes[row];
+    }
+
+    /** A row with all of its pages, which have to be decompressed to read it. */
+    public long atMost(int row) {
+        return bytes[row] + shared[row];
     }
 
     /** Adds the bytes of a chunk to its rows; false if it is not measured. */
-    private static boolean measure(
-            ParquetFile file, ChunkMeta chunk, long measuredBytes, long[] bytes)
+    private boolean measure(ParquetFile file, ChunkMeta chunk, long measuredBytes)
             throws IOException {
         if (chunk.leaf().type() != PhysicalType.BYTE_ARRAY) {
             return false;
@@ -54,14 +74,14 @@ public final class RowBytes {
         int leaf = chunk.leaf().ordinal();
         boolean isLarge = chunk.uncompressed() > measuredBytes;
         if (!file.hasDictionary(rowGroup, leaf)) {
-            return isLarge && addPages(file, chunk, bytes);
+            return isLarge && addPages(file, chunk);
         }
         long values = file.values(rowGroup, leaf);
         // The first bound needs only the footer, the second one the dictionary.
         if (isLarge
                 || (values * chunk.uncompressed() > measuredBytes
                         && values * longest(file.dictionary(rowGroup, leaf)) > measuredBytes)) {
-            addValues(file.read(rowGroup, leaf), chunk.leaf().maxDefinition(), bytes);
+            addValues(file.read(rowGroup, leaf), chunk.leaf().maxDefinition());
             return true;
         }
         return false;
@@ -75,7 +95,7 @@ public final class RowBytes {
         return longest;
     }
 
-    private static void addValues(LeafData data, int maxDefinition, long[] bytes) {
+    private void addValues(LeafData data, int maxDefinition) {
         int row = -1;
         int value = 0;
         for (int i = 0; i < data.entries(); i++) {
@@ -89,16 +109,17 @@ public final class RowBytes {
     }
 
     /** False if the chunk has no offset index. */
-    private static boolean addPages(ParquetFile file, ChunkMeta chunk, long[] bytes)
-            throws IOException {
+    private boolean addPages(ParquetFile file, ChunkMeta chunk) throws IOException {
         PageOffsets offsets = file.offsets(chunk);
         if (offsets == null) {
             return false;
         }
         int[] sizes = file.uncompressedPageBytes(chunk, offsets);
         for (int page = 0; page < sizes.length; page++) {
-            for (int row = offsets.firstRow()[page]; row < offsets.firstRow()[page + 1]; row++) {
-                bytes[row] += sizes[page];
+            int last = offsets.firstRow()[page + 1] - 1;
+            bytes[last] += sizes[page];
+            for (int row = offsets.firstRow()[page]; row < last; row++) {
+                shared[row] += sizes[page];
             }
         }
         return true;

@@ -9,6 +9,7 @@ import io.tempo.core.block.RowRange;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.parquet.FileRows;
 import io.tempo.core.parquet.LeafData;
+import io.tempo.core.parquet.RowBytes;
 import io.tempo.core.parquet.RowGroupCopier;
 import io.tempo.core.parquet.RowMerge;
 import io.tempo.core.parquet.RowSource;
@@ -23,6 +24,12 @@ import java.util.BitSet;
  */
 final class MergeInput {
 
+    /** In a row group that needs more memory, averages could hide large traces. */
+    private static final long MEASURED_BYTES = 16 << 20;
+
+    /** Smaller traces are left to the average, which also covers their pages. */
+    private static final long LARGE_TRACE_BYTES = 2 << 20;
+
     private final BlockReader reader;
     private final BlockSchema merged;
     private final DropFilter filter;
@@ -35,6 +42,9 @@ final class MergeInput {
     private long[] ids;
     private int[] spans;
     private RowGroupWeight weight;
+
+    /** Null if the row group is small. */
+    private RowBytes measured;
 
     /** Traces that the filter drops, as far as this block has them; null if all stay. */
     private BitSet dropped;
@@ -92,6 +102,10 @@ final class MergeInput {
         }
         spans = spans(range);
         weight = RowGroupWeight.of(range, spans, !hasSameColumns);
+        measured =
+                weight.memoryPerSpan() * rowGroupSpans() > MEASURED_BYTES
+                        ? RowBytes.of(range.file, rowGroup, spans, LARGE_TRACE_BYTES)
+                        : null;
         dropped = filter == null ? null : filter.dropped(reader.table(rowGroup));
     }
 
@@ -133,11 +147,15 @@ final class MergeInput {
 
     /** The estimated size of the row group's traces. */
     double rowGroupSize() {
+        return weight.sizePerSpan() * rowGroupSpans();
+    }
+
+    private long rowGroupSpans() {
         long sum = 0;
         for (int row : spans) {
             sum += row;
         }
-        return weight.sizePerSpan() * sum;
+        return sum;
     }
 
     /** Whether the next trace has a smaller id than that of another input. */
@@ -193,7 +211,11 @@ final class MergeInput {
 
     /** Approximate heap bytes needed to merge the trace. */
     double memoryBytes() {
-        return weight.memoryBytes(spans[at]);
+        double average = weight.memoryBytes(spans[at]);
+        long bytes = measured == null ? 0 : measured.likely(at);
+        return bytes > LARGE_TRACE_BYTES
+                ? Math.max(average, (double) OversizedTrace.COPIES * bytes)
+                : average;
     }
 
     int spans() {

@@ -61,7 +61,7 @@ final class MergePlan {
      *
      * @param inputs loaded, and loaded again after their traces were taken
      * @param rowGroupBytes a row group ends with the trace that takes its estimated size above this
-     * @param memoryBytes it ends before much more memory than this would be needed to write it
+     * @param memoryBytes it ends before the trace that would take its estimated memory above this
      * @param copied whether traces with several parts have to be assembled in memory
      */
     static MergePlan next(
@@ -78,7 +78,7 @@ final class MergePlan {
         }
         double size = 0;
         double memory = 0;
-        while (!open.isEmpty() && size <= rowGroupBytes && memory < memoryBytes) {
+        while (!open.isEmpty() && size <= rowGroupBytes) {
             if (count == 1 && !plan.ranges.isEmpty() && inputs.getFirst().hasWholeRowGroup()) {
                 break; // it can be copied
             }
@@ -88,6 +88,14 @@ final class MergePlan {
             }
             long high = heads[2 * first];
             long low = heads[2 * first + 1];
+            for (int i = first; i >= 0; i = open.nextSetBit(i + 1)) {
+                if (MergeInput.compare(heads, i, heads, first) == 0) {
+                    memory += inputs.get(i).memoryBytes();
+                }
+            }
+            if (memory > memoryBytes && !plan.ranges.isEmpty()) {
+                break;
+            }
             plan.begin(high, low);
             boolean isDropped = false;
             int spans = 0;
@@ -97,7 +105,6 @@ final class MergePlan {
                 }
                 MergeInput input = inputs.get(i);
                 size += input.size();
-                memory += input.memoryBytes();
                 spans += input.spans();
                 isDropped = input.isDropped();
                 if (range[i] < 0 || plan.ranges.get(range[i]).rowGroup != input.rowGroup()) {

@@ -24,8 +24,11 @@ import java.util.UUID;
  */
 public record OversizedTrace(TraceId id, long bytes, List<UUID> blocks) {
 
-    /** Writing a row takes up to six times its size in memory. */
-    public static final long MAX_BYTES = BlockMerger.DEFAULT_MEMORY_BYTES / 6;
+    /** Merging a large row takes up to so many times its size in memory. */
+    static final int COPIES = 6;
+
+    /** The largest trace that a merge has memory for. */
+    public static final long MAX_BYTES = BlockMerger.DEFAULT_MEMORY_BYTES / COPIES;
 
     private record Part(UUID block, long bytes) {}
 
@@ -69,14 +72,14 @@ public record OversizedTrace(TraceId id, long bytes, List<UUID> blocks) {
             BlockReader input, int group, long leastBytes, Map<TraceId, List<Part>> parts)
             throws IOException {
         RowRange range = input.range(group, 0, input.rows(group));
-        long[] bytes = RowBytes.of(range.file, group, MergeInput.spans(range), leastBytes);
+        RowBytes bytes = RowBytes.of(range.file, group, MergeInput.spans(range), leastBytes);
         long[] ids = null;
-        for (int row = 0; row < bytes.length; row++) {
-            if (bytes[row] > leastBytes) {
+        for (int row = 0; row < range.rows(); row++) {
+            if (bytes.atMost(row) > leastBytes) {
                 ids = ids == null ? range.traceIds() : ids;
                 parts.computeIfAbsent(
                                 new TraceId(ids[2 * row], ids[2 * row + 1]), _ -> new ArrayList<>())
-                        .add(new Part(input.meta().blockId(), bytes[row]));
+                        .add(new Part(input.meta().blockId(), bytes.atMost(row)));
             }
         }
     }

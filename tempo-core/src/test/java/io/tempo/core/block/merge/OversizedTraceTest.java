@@ -3,6 +3,7 @@ package io.tempo.core.block.merge;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSpec;
@@ -15,6 +16,8 @@ import io.tempo.core.testing.TestSpans;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
@@ -51,6 +54,27 @@ class OversizedTraceTest {
                 List.of(block(1_000, 9, Values.DISTINCT), block(9_000, 9, Values.DISTINCT));
 
         assertThat(OversizedTrace.find(inputs, LIMIT)).isEmpty();
+    }
+
+    @Test
+    void largeTracesThatExceedTheMemoryTogetherGoIntoSeparateRowGroups() throws IOException {
+        // Their ids are adjacent, so the average of either block would put them into one.
+        List<BlockReader> inputs =
+                List.of(block(1_000, 9, Values.DISTINCT), block(1_001, 9, Values.DISTINCT));
+        List<BlockMeta> metas = inputs.stream().map(BlockReader::meta).toList();
+        BlockSpec spec =
+                BlockSpec.of(UUID.randomUUID(), "t", BlockVersion.VPARQUET5)
+                        .withLineage(BlockLineage.of(metas, Instant.EPOCH, Duration.ZERO));
+        MemoryBlock output = new MemoryBlock();
+
+        BlockMeta meta =
+                new BlockMerger(spec, null, s -> new BlockWriter(s, output), 80 * MEGABYTE)
+                        .merge(inputs)
+                        .meta();
+
+        BlockReader merged = BlockReader.open(meta, output);
+        assertThat(merged.rows(0)).isEqualTo(1_000);
+        assertThat(meta.totalObjects()).isEqualTo(10_000);
     }
 
     @Test
