@@ -22,6 +22,9 @@ class ShopTest {
 
     @RegisterExtension static final TempoExtension tempo = TempoExtension.create();
 
+    /** A busy build machine may need more than the default of 15 seconds for the first export. */
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
     private static Process shop;
     private static URI checkout;
 
@@ -62,6 +65,7 @@ class ShopTest {
 
         Trace trace =
                 tempo.assertThat("{ name = \"POST /checkout\" } >> { span.db.system.name != nil }")
+                        .within(PATIENCE)
                         .hasTraces(1)
                         .get(0);
         assertEquals("shop", trace.spans().get(0).serviceName());
@@ -72,7 +76,7 @@ class ShopTest {
     void aCheckoutNeedsFewQueries() throws Exception {
         checkOut();
 
-        tempo.assertThat("{ name = \"POST /checkout\" }").hasTraces(1);
+        tempo.assertThat("{ name = \"POST /checkout\" }").within(PATIENCE).hasTraces(1);
         tempo.assertThat("{ span.db.system.name != nil } | count() > 10")
                 .within(Duration.ofMillis(500))
                 .hasNoTraces();
