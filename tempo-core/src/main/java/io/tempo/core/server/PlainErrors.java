@@ -5,13 +5,18 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.server.RequestTimeoutException;
 import com.linecorp.armeria.server.ServerErrorHandler;
 import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.tempo.core.model.GoDuration;
+
+import java.time.Duration;
+
 /**
- * Answers to requests that no service takes, because nothing is at their path or because they are
- * no proper HTTP: one line of plain text. Thread-safe.
+ * Answers to requests that no service answers, because nothing is at their path, they are no proper
+ * HTTP, or they time out: one line of plain text. Thread-safe.
  */
 public final class PlainErrors implements ServerErrorHandler {
 
@@ -40,6 +45,14 @@ public final class PlainErrors implements ServerErrorHandler {
             HttpStatus status,
             String description,
             Throwable cause) {
+        if (cause instanceof RequestTimeoutException
+                && status.equals(HttpStatus.SERVICE_UNAVAILABLE)) {
+            String limit = GoDuration.format(Duration.ofMillis(config.requestTimeoutMillis()));
+            return answer(
+                    status,
+                    "the request was not answered within %s (server.http_server_write_timeout); query a shorter time range, retry when the server is less busy, or raise the limit"
+                            .formatted(limit));
+        }
         return status.equals(HttpStatus.NOT_FOUND)
                 ? NotFound.answer(headers)
                 : answer(status, description);

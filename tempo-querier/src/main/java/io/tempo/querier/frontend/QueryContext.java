@@ -104,7 +104,7 @@ public final class QueryContext {
      */
     void check() {
         if (isAbandoned()) {
-            throw new CancellationException("the client disconnected");
+            throw new CancellationException("the request timed out, or the client disconnected");
         }
         if (timeoutNanos > 0 && elapsedNanos() > timeoutNanos) {
             throw new QueryTimeoutException();
