@@ -48,9 +48,13 @@ spec:
           readinessProbe:
             httpGet: {path: /ready, port: http}
             periodSeconds: 2
+          # The ports open when the block list has been read.
+          startupProbe:
+            httpGet: {path: /status/version, port: http}
+            periodSeconds: 2
+            failureThreshold: 300
           livenessProbe:
             httpGet: {path: /status/version, port: http}
-            initialDelaySeconds: 30
             timeoutSeconds: 5
           resources:
             requests: {cpu: "1", memory: 2Gi}
