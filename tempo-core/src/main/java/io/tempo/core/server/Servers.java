@@ -1,11 +1,14 @@
 package io.tempo.core.server;
 
 import com.linecorp.armeria.common.Flags;
+import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.util.TransportType;
+import com.linecorp.armeria.server.RequestTimeoutException;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerListener;
 import com.linecorp.armeria.server.ServiceConfig;
+import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
@@ -62,6 +65,7 @@ public final class Servers {
                         .gracefulShutdownTimeout(QUIET, atLeast(stopTime, QUIET))
                         .connectionDrainDuration(DRAIN)
                         .disableServerHeader()
+                        .errorHandler(Servers::quietTimeouts)
                         .serverListener(ServerListener.builder().whenStarted(gate::started).build())
                         .decorator(gate);
         tls.listen(server, address);
@@ -73,6 +77,14 @@ public final class Servers {
             server.decorator(gate.localNamesOnly(address.getHostString()));
         }
         return server;
+    }
+
+    /** A timeout is answered and counted; a stack trace in the log would suggest a defect. */
+    private static HttpResponse quietTimeouts(ServiceRequestContext ctx, Throwable cause) {
+        if (cause instanceof RequestTimeoutException) {
+            ctx.setShouldReportUnloggedExceptions(false);
+        }
+        return null; // the next handler answers
     }
 
     private static Duration atLeast(Duration time, Duration least) {
