@@ -14,6 +14,7 @@ import io.tempo.core.testing.MutableClock;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -23,6 +24,7 @@ import java.time.Instant;
 import java.util.Map;
 
 /** What is damaged on Kafka's disks costs the spans that it had, and no others. */
+@Isolated("restarts the broker that other classes share")
 class DamagedLogTest {
 
     private static final long T0 =
