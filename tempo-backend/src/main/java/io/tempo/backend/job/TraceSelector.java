@@ -8,6 +8,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.TraceFilterQuery;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 
@@ -80,6 +81,13 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
             throw new IllegalArgumentException("the query computes metrics and finds no traces");
         }
         return parsed;
+    }
+
+    /**
+     * Whether the query tests each span by itself, so that a trace matches if any part of it does.
+     */
+    public boolean isSpanFilter() {
+        return query != null && TraceFilterQuery.isSpanFilter(parse(query));
     }
 
     /** Whether a block may have such traces, by its times. */

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.TraceChoice;
+import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
@@ -44,6 +45,9 @@ public final class BlockRewriter {
 
     /** Small, because each page is read once; separate from the cache of queries. */
     private static final long COLUMN_CACHE_BYTES = 16 << 20;
+
+    /** Memory for a trace that a redaction's query needs whole. */
+    private static final long ASSEMBLED_BYTES = Runtime.getRuntime().maxMemory() / 8;
 
     private final BlockStore store;
     private final BlockConfig config;
@@ -106,7 +110,7 @@ public final class BlockRewriter {
                 case BlockJob.Drop(TraceChoice traces) -> drop(job, inputs, filter(job, traces));
                 case BlockJob.Count(TraceChoice traces) -> count(inputs, filter(job, traces));
                 case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
-                        search(job, inputs, filter(job, traces), others);
+                        search(job, inputs, traces, others);
             };
         } catch (DamagedInputException e) {
             return failure(e, new BlockJobResult.Damaged(e.block(), e.getMessage()));
@@ -170,12 +174,19 @@ public final class BlockRewriter {
     }
 
     private BlockJobResult search(
-            BlockJob job, List<BlockReader> inputs, DropFilter filter, List<BlockMeta> others)
+            BlockJob job, List<BlockReader> inputs, TraceChoice traces, List<BlockMeta> others)
             throws IOException {
+        DropFilter filter = filter(job, traces);
+        List<BlockMeta> needed =
+                traces instanceof TraceSelector selector && selector.isSpanFilter()
+                        ? List.of()
+                        : others;
         List<TraceId> found = new ArrayList<>();
         for (BlockReader input : inputs) {
             try {
-                found.addAll(new RedactionSearch(store, filter, others).in(input));
+                found.addAll(new RedactionSearch(store, filter, needed, ASSEMBLED_BYTES).in(input));
+            } catch (RedactionSearch.TraceTooLargeException e) {
+                return new BlockJobResult.Failed(e.getMessage());
             } catch (IOException e) {
                 return failure(
                         e, new BlockJobResult.Damaged(input.meta().blockId(), e.getMessage()));

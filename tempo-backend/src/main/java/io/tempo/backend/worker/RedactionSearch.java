@@ -13,54 +13,57 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.BlockStore;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Finds the matching traces of a block as searches do: a trace with a matching part is assembled
- * from all blocks and must match as a whole. If it is too large for that, the matching part
- * decides. For one thread.
+ * from all blocks and must match as a whole. For one thread.
  */
 final class RedactionSearch {
-
-    private static final Logger LOG = LoggerFactory.getLogger(RedactionSearch.class);
 
     /** Memory of the traces that are assembled before they are evaluated together. */
     private static final long BATCH_BYTES = 16 << 20;
 
-    /** No further part of a trace is added beyond this much memory. */
-    private static final long MOST_BYTES = 80 << 20;
-
     private final BlockStore store;
     private final DropFilter filter;
     private final List<BlockMeta> others;
-    private final Set<TraceId> found = new LinkedHashSet<>();
+    private final long maxBytes;
+    private final List<TraceId> found = new ArrayList<>();
     private SpanColumnsBuilder together = new SpanColumnsBuilder();
+
+    /** A trace cannot be judged, since its parts do not fit into memory together. */
+    static final class TraceTooLargeException extends IOException {
+
+        TraceTooLargeException(TraceId trace, long maxBytes) {
+            super(
+                    "the query needs all spans of trace %s, which take more than %d MiB; raise the backend-worker's heap (-Xmx), or redact this trace by its id"
+                            .formatted(trace.toHex(), maxBytes >> 20));
+        }
+    }
 
     /**
      * Creates a search.
      *
      * @param filter matches the traces
      * @param others blocks that may have other parts of them
+     * @param maxBytes memory of assembled traces, beyond which no further part is added
      */
-    RedactionSearch(BlockStore store, DropFilter filter, List<BlockMeta> others) {
+    RedactionSearch(BlockStore store, DropFilter filter, List<BlockMeta> others, long maxBytes) {
         this.store = store;
         this.filter = filter;
         this.others = others;
+        this.maxBytes = maxBytes;
     }
 
     /**
      * The ids of the traces.
      *
+     * @throws TraceTooLargeException if a part matches, and the whole trace cannot be evaluated
      * @throws InterruptedIOException if the thread is interrupted
      */
     List<TraceId> in(BlockReader block) throws IOException {
@@ -77,16 +80,16 @@ final class RedactionSearch {
                 if (!assemble(block, id, start, end)) {
                     found.add(id);
                 }
-                if (together.memoryBytes() >= BATCH_BYTES) {
+                if (together.memoryBytes() >= Math.min(BATCH_BYTES, maxBytes / 4)) {
                     judge();
                 }
             }
         }
         judge();
-        return List.copyOf(found);
+        return found;
     }
 
-    /** Adds all parts of a trace; false if no other block has one, or if they are too large. */
+    /** Adds all parts of a trace; false if no other block has one. */
     private boolean assemble(BlockReader block, TraceId id, long startNanos, long endNanos)
             throws IOException {
         Instant start = Instant.ofEpochSecond(0, startNanos);
@@ -105,14 +108,8 @@ final class RedactionSearch {
         }
         add(block.findTrace(id));
         for (BlockReader reader : elsewhere) {
-            if (together.memoryBytes() > MOST_BYTES) {
-                LOG.warn(
-                        "a trace of tenant {} is too large to evaluate a redaction's query on all"
-                                + " its spans; it counts as a match because its part in block {}"
-                                + " matches",
-                        block.meta().tenantId(),
-                        block.meta().blockId());
-                return false;
+            if (together.memoryBytes() > maxBytes) {
+                throw new TraceTooLargeException(id, maxBytes);
             }
             add(reader.findTrace(id));
         }

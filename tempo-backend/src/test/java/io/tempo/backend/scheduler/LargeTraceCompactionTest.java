@@ -73,22 +73,6 @@ class LargeTraceCompactionTest {
         assertThat(world.spans()).hasSize(1 + 35);
     }
 
-    @Test
-    void aMatchingPartDecidesARedactionOfATraceThatIsTooLargeToAssemble() throws IOException {
-        world.policies.put(
-                TENANT, new CompactionPolicy(true, Duration.ZERO, Simulation.KEEP.retention()));
-        for (int i = 0; i < 6; i++) {
-            part(20);
-        }
-        server.turn();
-
-        // True for the first part alone, but not for the whole trace.
-        String query = "{ span:id = \"00000000000003e8\" || name = \"5\" } | count() = 2";
-        redact(new TraceSelector(List.of(), query, null, null));
-
-        assertThat(world.spans()).as("the neighbour's").hasSize(6);
-    }
-
     private void redact(TraceSelector traces) throws IOException {
         server.scheduler.redactions().submit(TENANT, traces, false, "test");
         run();

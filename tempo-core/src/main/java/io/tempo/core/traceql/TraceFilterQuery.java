@@ -43,6 +43,27 @@ public final class TraceFilterQuery {
         return filter;
     }
 
+    /** Whether a query is one filter whose result for a span depends on no other span. */
+    public static boolean isSpanFilter(Query query) {
+        return query.body() instanceof Pipeline(List<Stage> stages, _)
+                && stages.size() == 1
+                && stages.getFirst() instanceof SpansetFilter filter
+                && !needsOtherSpans(filter.expression());
+    }
+
+    private static boolean needsOtherSpans(FieldExpression expression) {
+        return switch (expression) {
+            case BinaryOperation operation ->
+                    needsOtherSpans(operation.left()) || needsOtherSpans(operation.right());
+            case UnaryOperation operation -> needsOtherSpans(operation.operand());
+            case Exists exists -> needsOtherSpans(exists.operand());
+            case NotExists notExists -> needsOtherSpans(notExists.operand());
+            case IntrinsicField(Intrinsic intrinsic, _) -> needsTrace(intrinsic);
+            case FieldExpression.Attribute attribute -> attribute.parent();
+            case Literal _ -> false;
+        };
+    }
+
     private static void check(FieldExpression expression) {
         switch (expression) {
             case BinaryOperation operation -> {

@@ -1,0 +1,105 @@
+package io.tempo.backend.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tempo.backend.job.TraceSelector;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.BlockVersion;
+import io.tempo.core.block.BlockWriter;
+import io.tempo.core.block.SortedTraces;
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.TraceLayout;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.storage.LocalObjectStore;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.testing.TestSpans;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/** One trace in four blocks, each with one span of 1 MiB. */
+class RedactionSearchTest {
+
+    private static final TraceId TRACE = new TraceId(0, 7);
+
+    private final List<BlockMeta> blocks = new ArrayList<>();
+    private BlockStore store;
+
+    @BeforeEach
+    void write(@TempDir Path folder) throws IOException {
+        store =
+                new BlockStore(
+                        new LocalObjectStore(folder), 1 << 20, 1 << 20, new ColumnCache(1 << 20));
+        long nanos = Instant.now().getEpochSecond() * 1_000_000_000L;
+        for (int span = 1; span <= 4; span++) {
+            TestSpans spans = new TestSpans();
+            spans.begin(7, span, 0)
+                    .time(nanos, 1_000_000_000)
+                    .attribute("prompt", String.valueOf(span).repeat(1 << 20))
+                    .end();
+            SpanColumns columns = spans.columns();
+            BlockSpec spec = BlockSpec.of(UUID.randomUUID(), "shop", BlockVersion.VPARQUET5);
+            try (BlockWriter block = store.create(spec)) {
+                block.add(new SortedTraces(columns, TraceLayout.of(columns)));
+                blocks.add(block.finish());
+                block.publish();
+            }
+        }
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    private static TraceSelector selector(String query) {
+        return new TraceSelector(List.of(), query, null, null);
+    }
+
+    private List<TraceId> search(String query, long maxBytes) throws IOException {
+        return new RedactionSearch(
+                        store,
+                        selector(query).filter(_ -> List.of()),
+                        blocks.subList(1, 4),
+                        maxBytes)
+                .in(store.open(blocks.getFirst()));
+    }
+
+    @Test
+    void theWholeTraceDecides() throws IOException {
+        assertThat(search("{} | count() < 2", 64 << 20)).isEmpty();
+        assertThat(search("{} | count() < 5", 64 << 20)).containsExactly(TRACE);
+    }
+
+    @Test
+    void aTraceThatIsTooLargeIsNotJudgedByOnePart() {
+        assertThatThrownBy(() -> search("{} | count() < 2", 2 << 20))
+                .isInstanceOf(RedactionSearch.TraceTooLargeException.class)
+                .hasMessageContainingAll(TRACE.toHex(), "2 MiB", "-Xmx");
+    }
+
+    @Test
+    void onlyAFilterOfSingleSpansNeedsNoOtherPart() {
+        assertThat(selector("{ span.user = \"ann\" && duration > 1s }").isSpanFilter()).isTrue();
+        assertThat(
+                        List.of(
+                                "{} | count() < 2",
+                                "{ traceDuration < 1s }",
+                                "{ span:childCount = 0 }",
+                                "{ parent.span.user = nil }",
+                                "{} !> {}"))
+                .noneMatch(query -> selector(query).isSpanFilter());
+    }
+}
