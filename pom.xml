@@ -10,8 +10,8 @@
   <description>A distributed tracing backend with the APIs, query language and block format of Grafana Tempo 3</description>
 
   <modules>
-    <module>test-servers/s3proxy</module>
-    <module>test-servers/kafka</module>
+    <module>tests/servers/s3proxy</module>
+    <module>tests/servers/kafka</module>
     <module>tempo-core</module>
     <module>tempo-distributor</module>
     <module>tempo-livestore</module>
@@ -22,8 +22,8 @@
     <module>tempo-ui</module>
     <module>tempo-app</module>
     <module>tempo-junit</module>
-    <module>integration-tests</module>
-    <module>browser-tests</module>
+    <module>tests/integration</module>
+    <module>tests/browser</module>
     <module>benchmarks</module>
   </modules>
 
@@ -71,7 +71,7 @@
     <version.hardwood>1.0.0.Final</version.hardwood>
     <version.snappy>1.1.10.8</version.snappy>
     <tempo.test.parallelism>2</tempo.test.parallelism>
-    <!-- The optimizing compiler costs short tests more than it saves. integration-tests runs with it, like a server. -->
+    <!-- The optimizing compiler costs short tests more than it saves. tests/integration runs with it, like a server. -->
     <tempo.test.jvmArgs>-Xmx1500m -Xmn500m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</tempo.test.jvmArgs>
     <tempo.test.classes>concurrent</tempo.test.classes>
   </properties>
@@ -94,7 +94,7 @@
         <exclusions><exclusion><groupId>com.aayushatharva.brotli4j</groupId><artifactId>*</artifactId></exclusion></exclusions>
       </dependency>
       <dependency><groupId>com.aayushatharva.brotli4j</groupId><artifactId>service</artifactId><version>1.20.0</version></dependency>
-      <!-- For JSON tempo-core has a class in place of protobuf-jackson, which generates code at each start. -->
+      <!-- For JSON tempo-core/runtime has a class in place of protobuf-jackson, which generates code at each start. -->
       <dependency>
         <groupId>com.linecorp.armeria</groupId><artifactId>armeria-grpc</artifactId><version>${version.armeria}</version>
         <exclusions><exclusion><groupId>org.curioswitch.curiostack</groupId><artifactId>protobuf-jackson</artifactId></exclusion></exclusions>
@@ -110,6 +110,8 @@
       <dependency><groupId>com.azure</groupId><artifactId>azure-identity</artifactId><version>1.18.4</version></dependency>
       <dependency><groupId>com.azure</groupId><artifactId>azure-core</artifactId><version>1.59.0</version></dependency>
       <dependency><groupId>com.azure</groupId><artifactId>azure-core-http-jdk-httpclient</artifactId><version>1.1.6</version></dependency>
+      <!-- gRPC would bring the build for Android. -->
+      <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.8.0-jre</version></dependency>
       <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><version>1.3.2</version></dependency>
       <dependency><groupId>com.google.http-client</groupId><artifactId>google-http-client-bom</artifactId><version>${version.google-http}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.google.auth</groupId><artifactId>google-auth-library-oauth2-http</artifactId><version>${version.google-auth}</version></dependency>
@@ -118,8 +120,18 @@
       <!-- protobuf-java-util asks for an older one than Google's HTTP client needs. -->
       <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.13.2</version></dependency>
 
-      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-traceql</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-traceql</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-cloud</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-cloud</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-distributor</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-distributor</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-livestore</artifactId><version>${project.version}</version></dependency>
@@ -217,9 +229,26 @@
         <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.9.0</version></plugin>
         <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.5.1</version></plugin>
         <plugin>
-          <groupId>org.xolstice.maven.plugins</groupId>
+          <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>0.6.1</version>
+          <!-- The last version that runs on Maven 3.8, which Debian 12 and Ubuntu 24.04 have. -->
+          <version>3.10.3</version>
+          <configuration>
+            <protocVersion>${version.protobuf}</protocVersion>
+            <binaryMavenPlugins>
+              <binaryMavenPlugin>
+                <groupId>io.grpc</groupId>
+                <artifactId>protoc-gen-grpc-java</artifactId>
+                <version>${version.grpc}</version>
+                <options>@generated=omit</options>
+              </binaryMavenPlugin>
+            </binaryMavenPlugins>
+            <!-- Other modules import these files. -->
+            <embedSourcesInClassOutputs>true</embedSourcesInClassOutputs>
+          </configuration>
+          <executions>
+            <execution><goals><goal>generate</goal></goals></execution>
+          </executions>
         </plugin>
       </plugins>
     </pluginManagement>

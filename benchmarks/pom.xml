@@ -9,7 +9,7 @@
   <artifactId>benchmarks</artifactId>
 
   <dependencies>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-distributor</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-blockbuilder</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-livestore</artifactId></dependency>

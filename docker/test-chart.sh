@@ -21,7 +21,7 @@ chart_kafka() { # A broker of the libraries that the tests use
     if [ ! -s "$work/classpath" ]; then
         run run --rm --network none --ulimit nofile=4096:4096 --ulimit nproc=4096:4096 \
             -v "$repository:/opt/maven/repository:O" -v "$work/checkout:/src:O" -v "$work:/work" -w /src \
-            localhost/base mvn -q -B -pl test-servers/kafka dependency:build-classpath \
+            localhost/base mvn -q -B -pl tests/servers/kafka dependency:build-classpath \
             -Dmdep.outputFile=/work/classpath > "$work/classpath.log" 2>&1 \
             || fail "the libraries of a Kafka broker: see $work/classpath.log"
     fi

@@ -9,7 +9,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 import javax.tools.DiagnosticCollector;
 import javax.tools.JavaCompiler;
@@ -172,9 +172,8 @@ final class NewFiles {
     /** Classes and libraries of all modules, tests included. */
     private static String classPath() throws IOException {
         Set<String> entries = new LinkedHashSet<>();
-        try (DirectoryStream<Path> modules =
-                Files.newDirectoryStream(Path.of(""), Files::isDirectory)) {
-            for (Path module : modules) {
+        try (Stream<Path> modules = Files.find(Path.of(""), 2, (_, file) -> file.isDirectory())) {
+            for (Path module : modules.sorted().toList()) {
                 Path libraries = module.resolve("target/classpath");
                 if (Files.exists(libraries)) {
                     entries.add(module.resolve("target/classes").toString());

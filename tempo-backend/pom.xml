@@ -9,8 +9,16 @@
   <artifactId>tempo-backend</artifactId>
 
   <dependencies>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <plugin><groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId></plugin>
+    </plugins>
+  </build>
 </project>

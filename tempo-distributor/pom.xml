@@ -9,9 +9,11 @@
   <artifactId>tempo-distributor</artifactId>
 
   <dependencies>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
     <dependency><groupId>org.apache.thrift</groupId><artifactId>libthrift</artifactId></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-sdk</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-otlp</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.zipkin.zipkin2</groupId><artifactId>zipkin</artifactId><version>${version.zipkin}</version><scope>test</scope></dependency>

@@ -18,7 +18,7 @@ import java.util.zip.GZIPOutputStream;
 /**
  * Makes the files of the web UI: bundles its sources with esbuild, writes the names of the bundles,
  * which have a hash of their content, into {@code index.html}, and compresses each. The tests of
- * single modules become scripts, which browser-tests runs.
+ * single modules become scripts, which tests/browser runs.
  *
  * <p>Arguments: the path of esbuild or {@code bundled}; the folder of the libraries; the source and
  * output folders of the UI; the source and output folders of its tests.

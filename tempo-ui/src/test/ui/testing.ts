@@ -2,7 +2,7 @@ declare global {
   var tested: [name: string, failure: string][];
 }
 
-/** Tests a module that needs no page. JUnit runs the scripts in a browser and reports each of these (UnitsTest in browser-tests). */
+/** Tests a module that needs no page. JUnit runs the scripts in a browser and reports each of these (UnitsTest in tests/browser). */
 export function test(name: string, body: () => void): void {
   let failure = '';
   try {

@@ -11,10 +11,12 @@ import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import org.junit.jupiter.api.Test;
 
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The arrows between packages, as {@code docs/architecture.md} draws them. */
@@ -66,6 +68,53 @@ class ArchitectureTest {
                 .whereLayer("app")
                 .mayNotBeAccessedByAnyLayer()
                 .check(MainClasses.ALL);
+    }
+
+    /** The modules in {@code tempo-core}. Maven allows more: whatever a dependency depends on. */
+    @Test
+    void coreModulesKnowOnlyThoseBelowThem() {
+        moduleMayUse("model");
+        moduleMayUse("traceql", "model");
+        moduleMayUse("storage", "model");
+        moduleMayUse("index", "model", "traceql", "storage");
+        moduleMayUse("runtime", "model", "traceql", "storage");
+        moduleMayUse("cloud", "model", "storage", "runtime");
+    }
+
+    @Test
+    void onlyTheAppKnowsTheClouds() {
+        noClasses()
+                .that(not(inModule("cloud")))
+                .and()
+                .resideOutsideOfPackage("io.tempo.app..")
+                .should()
+                .dependOnClassesThat(inModule("cloud"))
+                .check(MainClasses.ALL);
+    }
+
+    private static void moduleMayUse(String module, String... allowed) {
+        DescribedPredicate<JavaClass> known =
+                Stream.of(allowed)
+                        .map(ArchitectureTest::inModule)
+                        .reduce(inModule(module), (some, more) -> some.or(more));
+        noClasses()
+                .that(inModule(module))
+                .should()
+                .dependOnClassesThat(resideInAPackage("io.tempo..").and(not(known)))
+                .allowEmptyShould(module.equals("index"))
+                .check(MainClasses.ALL);
+    }
+
+    /** Classes of a module of core, from its folder of classes or its jar. */
+    private static DescribedPredicate<JavaClass> inModule(String module) {
+        Pattern location = Pattern.compile("/tempo-core[/-]" + module + "/");
+        return DescribedPredicate.describe(
+                "are in tempo-core/" + module,
+                type ->
+                        type.getBaseComponentType()
+                                .getSource()
+                                .filter(source -> location.matcher(source.getUri().toString()).find())
+                                .isPresent());
     }
 
     @Test

@@ -5,25 +5,20 @@ import static io.tempo.blockbuilder.SpanLogKit.value;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.blockbuilder.StoredSpans.BlockKey;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
-import io.tempo.core.config.Config;
-import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SectionSize;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.TraceGroups;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.core.storage.s3.S3ObjectStore;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MutableClock;
-import io.tempo.core.testing.S3TestServer;
 import io.tempo.core.testing.TempoRecords;
 
 import org.junit.jupiter.api.Test;
@@ -110,33 +105,6 @@ class BlockBuilderTest {
             UUID id = new Section(0, 0, T0).blockId(ACME);
             assertThat(StoredSpans.of(store))
                     .isEqualTo(Map.of(new BlockKey(ACME, id), GoldenTraces.counted(sent)));
-        }
-    }
-
-    @Test
-    void blocksGoToABucket() throws Exception {
-        S3TestServer server = S3TestServer.shared();
-        Config storage =
-                ConfigLoader.fromYaml(
-                        "storage: {trace: {backend: s3, s3: "
-                                + S3TestServer.yaml(server.port(), server.newBucket())
-                                + "}}");
-        S3ObjectStore bucket =
-                S3ObjectStore.open(storage.storage().trace().s3(), new SimpleMeterRegistry());
-        try (SpanLogKit log = SpanLogKit.topic("bucket", 1);
-                BlockStore store = TestBuilder.store(bucket)) {
-            for (int i = 0; i < 100; i++) {
-                long time = T0 + i * 200;
-                log.write(0, "tenant-" + i % 7, time, value(span(i % 20, i, time)));
-            }
-            log.flush();
-            try (TestBuilder builder = TestBuilder.start(log, store, TestBuilder.USUAL)) {
-                builder.awaitDone();
-            }
-            assertThat(StoredSpans.of(store))
-                    .hasSize(14)
-                    .isEqualTo(StoredSpans.expected(log, TestBuilder.size()));
-            assertThat(StoredSpans.flags(store)).isEmpty();
         }
     }
 

@@ -1,0 +1,61 @@
+package io.tempo.browser;
+
+import io.tempo.app.demo.DemoShop;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+
+/**
+ * Takes the screenshots for the documentation; not a test, and run by {@code docs/screenshots.sh}.
+ */
+class Screenshots {
+
+    private static final Path FOLDER = Path.of("../../docs/images");
+
+    @Test
+    void take(@TempDir Path data) throws Exception {
+        Files.createDirectories(FOLDER);
+        try (Browser browser = Browser.start();
+                RunningTempo tempo = new RunningTempo(data)) {
+            Instant now = Instant.now();
+            DemoShop shop = new DemoShop(3, now);
+            for (int minutes = 60; minutes > 0; minutes -= 5) {
+                Instant from = now.minusSeconds(60L * minutes);
+                tempo.send(shop.traffic(from, from.plusSeconds(300)));
+            }
+            browser.size(1280, 760);
+            browser.theme("light");
+            browser.open(tempo.address("/"));
+            browser.see(".summary", "have errors");
+            browser.see(".heat", "");
+            save(browser, "search.png");
+            browser.click("nav a", "Errors");
+            browser.see(".error-groups li:first-child .examples a", "");
+            browser.see(".error-groups li:last-child .examples a", "");
+            save(browser, "errors.png");
+            browser.click("nav a", "Map");
+            browser.see(".viewport", "catalog");
+            save(browser, "map.png");
+            browser.click("nav a", "Explore");
+            browser.see(".groups tbody", "storefront");
+            save(browser, "explore.png");
+            browser.enter("#query", "constraint violation");
+            browser.see(".builder .chip", "constraint violation");
+            browser.click("nav a", "Search");
+            browser.click(".found .cause", "INSERT order_lines");
+            browser.theme("dark");
+            browser.see(".details", "Span");
+            browser.see(".row .about", "qty=0");
+            save(browser, "trace.png");
+        }
+    }
+
+    private static void save(Browser browser, String name) throws IOException {
+        Files.write(FOLDER.resolve(name), browser.picture());
+    }
+}
