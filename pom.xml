@@ -34,26 +34,26 @@
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
 
     <version.armeria>1.36.0</version.armeria>
-    <version.grpc>1.78.0</version.grpc>
-    <version.protobuf>4.35.1</version.protobuf>
+    <version.grpc>1.82.2</version.grpc>
+    <version.protobuf>4.37.1</version.protobuf>
     <version.opentelemetry-proto>1.11.0-alpha</version.opentelemetry-proto>
-    <version.opentelemetry>1.66.0</version.opentelemetry>
-    <version.kafka>4.3.1</version.kafka>
-    <version.awssdk>2.57.8</version.awssdk>
-    <version.google-storage>v1-rev20260524-2.0.0</version.google-storage>
-    <version.google-http>2.2.0</version.google-http>
-    <version.google-auth>1.50.0</version.google-auth>
-    <version.netty>4.2.7.Final</version.netty>
-    <version.micrometer>1.16.2</version.micrometer>
+    <version.opentelemetry>1.69.1</version.opentelemetry>
+    <version.kafka>4.4.0</version.kafka>
+    <version.awssdk>2.59.7</version.awssdk>
+    <version.google-storage>v1-rev20261107-2.9.2</version.google-storage>
+    <version.google-http>2.2.1</version.google-http>
+    <version.google-auth>1.61.0</version.google-auth>
+    <version.netty>4.2.22.Final</version.netty>
+    <version.micrometer>1.18.1</version.micrometer>
     <version.picocli>4.7.7</version.picocli>
-    <version.jackson>2.22.3</version.jackson>
-    <version.snakeyaml-engine>2.10</version.snakeyaml-engine>
-    <version.parquet>1.18.1</version.parquet>
-    <version.aircompressor>3.14</version.aircompressor>
-    <version.zstd-jni>1.5.7-28</version.zstd-jni>
-    <version.re2j>1.8</version.re2j>
+    <version.jackson>2.23.1</version.jackson>
+    <version.snakeyaml-engine>3.2</version.snakeyaml-engine>
+    <version.parquet>1.18.2</version.parquet>
+    <version.aircompressor>3.16</version.aircompressor>
+    <version.zstd-jni>1.6.0-2</version.zstd-jni>
+    <version.re2j>1.9</version.re2j>
     <version.caffeine>3.3.1</version.caffeine>
-    <version.nimbus>10.10</version.nimbus>
+    <version.nimbus>10.11.1</version.nimbus>
     <version.slf4j>2.0.20</version.slf4j>
     <version.thrift>0.25.0</version.thrift>
     <version.brave>6.3.1</version.brave>
@@ -61,15 +61,15 @@
     <version.zipkin-reporter>3.5.3</version.zipkin-reporter>
     <version.jaeger-client>1.8.1</version.jaeger-client>
     <version.jmh>1.37</version.jmh>
-    <version.selenium>4.54.0</version.selenium>
-    <version.junit>5.14.4</version.junit>
+    <version.selenium>4.55.0</version.selenium>
+    <version.junit>5.14.5</version.junit>
     <version.assertj>3.27.7</version.assertj>
     <version.jqwik>1.9.3</version.jqwik>
-    <version.archunit>1.5.0</version.archunit>
+    <version.archunit>1.5.1</version.archunit>
     <version.testcontainers>2.0.5</version.testcontainers>
-    <version.duckdb>1.5.0.0</version.duckdb>
-    <version.hardwood>1.0.0.Final</version.hardwood>
-    <version.snappy>1.1.10.8</version.snappy>
+    <version.duckdb>1.5.6.0</version.duckdb>
+    <version.hardwood>1.0.1.Final</version.hardwood>
+    <version.snappy>1.1.10.12</version.snappy>
     <tempo.test.parallelism>2</tempo.test.parallelism>
     <!-- The optimizing compiler costs short tests more than it saves. tests/integration runs with it, like a server. -->
     <tempo.test.jvmArgs>-Xmx1500m -Xmn500m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</tempo.test.jvmArgs>
@@ -90,10 +90,10 @@
         </exclusions>
       </dependency>
       <dependency>
-        <groupId>com.aayushatharva.brotli4j</groupId><artifactId>brotli4j</artifactId><version>1.20.0</version>
+        <groupId>com.aayushatharva.brotli4j</groupId><artifactId>brotli4j</artifactId><version>1.24.0</version>
         <exclusions><exclusion><groupId>com.aayushatharva.brotli4j</groupId><artifactId>*</artifactId></exclusion></exclusions>
       </dependency>
-      <dependency><groupId>com.aayushatharva.brotli4j</groupId><artifactId>service</artifactId><version>1.20.0</version></dependency>
+      <dependency><groupId>com.aayushatharva.brotli4j</groupId><artifactId>service</artifactId><version>1.24.0</version></dependency>
       <!-- For JSON tempo-core/runtime has a class in place of protobuf-jackson, which generates code at each start. -->
       <dependency>
         <groupId>com.linecorp.armeria</groupId><artifactId>armeria-grpc</artifactId><version>${version.armeria}</version>
@@ -106,10 +106,10 @@
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${version.junit}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-bom</artifactId><version>${version.opentelemetry}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bom</artifactId><version>${version.awssdk}</version><type>pom</type><scope>import</scope></dependency>
-      <dependency><groupId>com.azure</groupId><artifactId>azure-storage-blob</artifactId><version>12.35.1</version></dependency>
-      <dependency><groupId>com.azure</groupId><artifactId>azure-identity</artifactId><version>1.18.4</version></dependency>
-      <dependency><groupId>com.azure</groupId><artifactId>azure-core</artifactId><version>1.59.0</version></dependency>
-      <dependency><groupId>com.azure</groupId><artifactId>azure-core-http-jdk-httpclient</artifactId><version>1.1.6</version></dependency>
+      <dependency><groupId>com.azure</groupId><artifactId>azure-storage-blob</artifactId><version>12.37.2</version></dependency>
+      <dependency><groupId>com.azure</groupId><artifactId>azure-identity</artifactId><version>1.19.0</version></dependency>
+      <dependency><groupId>com.azure</groupId><artifactId>azure-core</artifactId><version>1.61.0</version></dependency>
+      <dependency><groupId>com.azure</groupId><artifactId>azure-core-http-jdk-httpclient</artifactId><version>1.1.7</version></dependency>
       <!-- gRPC would bring the build for Android. -->
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.8.0-jre</version></dependency>
       <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><version>1.3.2</version></dependency>
@@ -118,7 +118,7 @@
       <dependency><groupId>com.google.auth</groupId><artifactId>google-auth-library-credentials</artifactId><version>${version.google-auth}</version></dependency>
       <dependency><groupId>com.google.apis</groupId><artifactId>google-api-services-storage</artifactId><version>${version.google-storage}</version></dependency>
       <!-- protobuf-java-util asks for an older one than Google's HTTP client needs. -->
-      <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.13.2</version></dependency>
+      <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.15.0</version></dependency>
 
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
@@ -150,6 +150,8 @@
 
       <dependency><groupId>io.opentelemetry.proto</groupId><artifactId>opentelemetry-proto</artifactId><version>${version.opentelemetry-proto}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${version.kafka}</version></dependency>
+      <!-- Newer than the one that Kafka's clients bring. -->
+      <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.16.0</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>${version.kafka}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${version.micrometer}</version></dependency>
       <!-- Metrics are answered as text only; the other formats come with a protobuf library of their own. -->
@@ -157,7 +159,7 @@
         <groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${version.micrometer}</version>
         <exclusions><exclusion><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-exposition-formats</artifactId></exclusion></exclusions>
       </dependency>
-      <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-exposition-textformats</artifactId><version>1.4.3</version></dependency>
+      <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-exposition-textformats</artifactId><version>1.10.0</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${version.picocli}</version></dependency>
       <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><version>${version.snakeyaml-engine}</version></dependency>
       <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-column</artifactId><version>${version.parquet}</version></dependency>
@@ -274,7 +276,8 @@
             <!-- Short runs: the JVM's optimizing compiler would cost more than it gives. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseSerialGC</arg>
-            <arg>-Xlint:all,-processing,-serial,-this-escape,-classfile,-requires-automatic,-try</arg>
+            <!-- The code that protoc generates falls through cases; Error Prone checks that in new sources. -->
+            <arg>-Xlint:all,-processing,-serial,-this-escape,-classfile,-requires-automatic,-try,-fallthrough</arg>
           </compilerArgs>
         </configuration>
       </plugin>

@@ -30,7 +30,8 @@
       <dependency><groupId>org.webjars.npm</groupId><artifactId>lezer__highlight</artifactId><version>1.2.3</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>lezer__lr</artifactId><version>1.4.10</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>marijn__find-cluster-break</artifactId><version>1.0.3</version></dependency>
-      <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>10.28.0</version></dependency>
+      <!-- 10.26.5 to 10.28.1 have CVE-2026-22028, and Maven Central has no later version. -->
+      <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>10.26.4</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>style-mod</artifactId><version>4.1.3</version></dependency>
       <dependency><groupId>org.webjars.npm</groupId><artifactId>w3c-keyname</artifactId><version>2.2.8</version></dependency>
     </dependencies>
