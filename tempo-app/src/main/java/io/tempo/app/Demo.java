@@ -53,7 +53,10 @@ final class Demo implements Server.Companion {
             System.err.println("cannot create a temporary folder: " + FileFailure.describe(e));
             return 1;
         }
-        List<String> arguments = new ArrayList<>(flags);
+        List<String> arguments = new ArrayList<>();
+        // Before the user's flags, which may turn it off.
+        arguments.add("-query-frontend.mcp-server.enabled=true");
+        arguments.addAll(flags);
         arguments.add("-storage.trace.local.path=" + demo.folder.resolve("blocks"));
         arguments.add("-live-store.wal.path=" + demo.folder.resolve("live-store"));
         return Server.run(ConfigLoader.load(arguments), demo);

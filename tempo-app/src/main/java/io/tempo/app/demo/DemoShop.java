@@ -17,15 +17,19 @@ import java.util.Random;
 import java.util.function.Predicate;
 
 /**
- * A shop of eleven services. There are four things to find in its traces:
+ * A shop of eleven services. These are the things to find in its traces:
  *
  * <ul>
- *   <li>orders with {@code qty=0} violate a database constraint;
+ *   <li>orders with {@code qty=0}, all of one tenant, violate a database constraint;
  *   <li>the bank times out now and then, and for most payments during {@link #OUTAGE_AGO an
  *       outage};
  *   <li>the query for the stock of product 7 is slow;
+ *   <li>a {@link #RELEASE_AGO new version} of the cart queries the price of each item by itself;
  *   <li>an assistant calls a language model and a tool.
  * </ul>
+ *
+ * <p>Two errors are harmless: most coupons are not found, and a read of the catalog's cache
+ * sometimes times out and succeeds when it is retried.
  *
  * <p>The same seed and times give the same spans. Not thread-safe.
  */
@@ -34,6 +38,14 @@ public final class DemoShop {
     /** The bank's outage of eight minutes began this long before the shop was created. */
     static final Duration OUTAGE_AGO = Duration.ofMinutes(25);
 
+    /** The rollout of the cart's new version began this long before the shop was created. */
+    static final Duration RELEASE_AGO = Duration.ofMinutes(12);
+
+    /** For so long both versions serve requests. */
+    private static final Duration ROLLOUT = Duration.ofMinutes(3);
+
+    private static final List<String> TENANTS = List.of("acme", "globex", "initech", "umbrella");
+    private static final String FAULTY_TENANT = "globex";
     private static final Duration OUTAGE = Duration.ofMinutes(8);
     private static final double REQUESTS_PER_SECOND = 2;
     private static final int SLOW_PRODUCT = 7;
@@ -43,12 +55,17 @@ public final class DemoShop {
     private final Random random;
     private final Recorder recorder;
     private final Instant outage;
+    private final Instant release;
 
-    /** A shop whose outage was shortly before {@code now}. */
+    /** Of the request that is being recorded. */
+    private String tenant = "";
+
+    /** A shop whose outage and release were shortly before {@code now}. */
     public DemoShop(long seed, Instant now) {
         random = new Random(seed);
         recorder = new Recorder(random);
         outage = now.minus(OUTAGE_AGO);
+        release = now.minus(RELEASE_AGO);
     }
 
     /** The whole traces of the requests that begin in a period: two a second on average. */
@@ -56,6 +73,7 @@ public final class DemoShop {
         for (Instant at = next(from); at.isBefore(to); at = next(at)) {
             int kind = random.nextInt(100);
             int product = 1 + random.nextInt(12);
+            tenant = TENANTS.get(random.nextInt(TENANTS.size()));
             if (kind < 45) {
                 product(at, product);
             } else if (kind < 62) {
@@ -83,21 +101,30 @@ public final class DemoShop {
                 "/products/{id}",
                 path,
                 page ->
-                        call(
-                                        page,
-                                        "catalog",
-                                        "GET",
-                                        "/products/{id}",
-                                        path,
-                                        catalog ->
-                                                query(
-                                                        catalog,
-                                                        "catalog",
-                                                        "SELECT products",
-                                                        "SELECT name, price, description FROM"
-                                                                + " products WHERE id = ?",
-                                                        4))
+                        call(page, "catalog", "GET", "/products/{id}", path, this::readProduct)
                                 && stock(page, product));
+    }
+
+    private boolean readProduct(Operation catalog) {
+        if (random.nextInt(100) < 2) {
+            catalog.child(
+                    SPAN_KIND_CLIENT,
+                    "GET",
+                    read ->
+                            redisCommand(read, "GET")
+                                    .exactly(50)
+                                    .exception(
+                                            "io.lettuce.core.RedisCommandTimeoutException",
+                                            "Command timed out after 50 millisecond(s)",
+                                            "shop.catalog.ProductCache.get(ProductCache.java:29)"));
+        }
+        return redis(catalog, "GET")
+                && query(
+                        catalog,
+                        "catalog",
+                        "SELECT products",
+                        "SELECT name, price, description FROM products WHERE id = ?",
+                        4);
     }
 
     private boolean stock(Operation caller, int product) {
@@ -142,6 +169,9 @@ public final class DemoShop {
     }
 
     private void cart(Instant at) {
+        boolean isNew =
+                at.isAfter(release) && (at.isAfter(release.plus(ROLLOUT)) || random.nextBoolean());
+        recorder.useVersion("cart", isNew ? "2.5.0" : "2.4.4");
         request(
                 at,
                 "GET",
@@ -155,7 +185,16 @@ public final class DemoShop {
                                         "GET",
                                         "/cart",
                                         "/cart",
-                                        cart -> redis(cart, "HGETALL")));
+                                        cart -> redis(cart, "HGETALL") && prices(cart, isNew)));
+    }
+
+    private boolean prices(Operation cart, boolean oneByOne) {
+        String text =
+                "SELECT cents FROM prices WHERE product_id " + (oneByOne ? "= ?" : "= ANY(?)");
+        for (int left = oneByOne ? 20 + random.nextInt(11) : 1; left > 0; left--) {
+            query(cart, "cart", "SELECT prices", text, 6);
+        }
+        return true;
     }
 
     private static boolean session(Operation page) {
@@ -163,7 +202,8 @@ public final class DemoShop {
     }
 
     private void checkout(Instant at, int product) {
-        int quantity = random.nextInt(100) < 6 ? 0 : 1 + random.nextInt(3);
+        boolean isEmpty = tenant.equals(FAULTY_TENANT) && random.nextInt(100) < 24;
+        int quantity = isEmpty ? 0 : 1 + random.nextInt(3);
         boolean inOutage = at.isAfter(outage) && at.isBefore(outage.plus(OUTAGE));
         boolean bankAnswers = random.nextInt(100) >= (inOutage ? 80 : 3);
         String parameters = "?qty=" + quantity;
@@ -173,8 +213,8 @@ public final class DemoShop {
                 "/checkout",
                 "/checkout" + parameters,
                 page -> {
-                    page.with("user.id", "customer-" + random.nextInt(400))
-                            .with("product.id", product);
+                    int user = random.nextInt(100) * TENANTS.size() + TENANTS.indexOf(tenant);
+                    page.with("user.id", "customer-" + user).with("product.id", product);
                     return session(page)
                             && call(
                                     page,
@@ -184,6 +224,7 @@ public final class DemoShop {
                                     "/orders" + parameters,
                                     orders ->
                                             stock(orders, product)
+                                                    && coupon(orders)
                                                     && insertOrder(orders, quantity)
                                                     && call(
                                                             orders,
@@ -194,6 +235,28 @@ public final class DemoShop {
                                                             payment -> charge(payment, bankAnswers))
                                                     && publish(orders));
                 });
+    }
+
+    /** Half of the orders name a coupon. An order goes on without one that does not exist. */
+    private boolean coupon(Operation orders) {
+        if (random.nextBoolean()) {
+            boolean exists = random.nextInt(100) < 30;
+            String url = "https://coupons.example/v1/coupons/" + (1000 + random.nextInt(9000));
+            orders.child(
+                    SPAN_KIND_CLIENT,
+                    "GET",
+                    get -> {
+                        get.with("http.request.method", "GET")
+                                .with("url.full", url)
+                                .with("server.address", "coupons.example")
+                                .with("http.response.status_code", exists ? 200 : 404)
+                                .work(12);
+                        if (!exists) {
+                            get.with("error.type", "404").fail("");
+                        }
+                    });
+        }
+        return true;
     }
 
     private static boolean insertOrder(Operation orders, int quantity) {
@@ -366,7 +429,7 @@ public final class DemoShop {
                 "storefront",
                 method + " " + route,
                 at.getEpochSecond() * 1_000_000_000 + at.getNano(),
-                server -> serve(server, method, route, target, handler));
+                server -> serve(server.with("tenant.id", tenant), method, route, target, handler));
     }
 
     /** An HTTP call: a client span, and the server span of the other service. */
@@ -433,13 +496,13 @@ public final class DemoShop {
 
     private static boolean redis(Operation caller, String command) {
         return caller.child(
-                SPAN_KIND_CLIENT,
-                command,
-                redis ->
-                        redis.with("db.system.name", "redis")
-                                .with("db.namespace", "0")
-                                .with("db.query.text", command + " ?")
-                                .with("server.address", "redis")
-                                .work(0.8));
+                SPAN_KIND_CLIENT, command, redis -> redisCommand(redis, command).work(0.8));
+    }
+
+    private static Operation redisCommand(Operation span, String command) {
+        return span.with("db.system.name", "redis")
+                .with("db.namespace", "0")
+                .with("db.query.text", command + " ?")
+                .with("server.address", "redis");
     }
 }

@@ -11,20 +11,35 @@ import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.opentelemetry.proto.trace.v1.Status;
 
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** Records spans on a simulated clock, as an SDK would. Not thread-safe. */
 final class Recorder {
 
     private final Random random;
-    private final Map<String, List<Span>> finished = new TreeMap<>();
+    private final Map<String, String> versions = new HashMap<>();
+    private final Map<Pod, List<Span>> finished = new LinkedHashMap<>();
+
+    /** Each version of a service runs in one pod. */
+    private record Pod(String service, String version) {
+
+        String name() {
+            return "%s-%08x-x2kqp".formatted(service, (service + version).hashCode() * 0x9e3779b1);
+        }
+    }
 
     Recorder(Random random) {
         this.random = random;
+    }
+
+    /** Sets the version of a service for the spans that are recorded from now on. */
+    void useVersion(String service, String version) {
+        versions.put(service, version);
     }
 
     /** Records a trace. */
@@ -43,13 +58,13 @@ final class Recorder {
     ExportTraceServiceRequest export() {
         ExportTraceServiceRequest.Builder request = ExportTraceServiceRequest.newBuilder();
         finished.forEach(
-                (service, spans) -> {
+                (pod, spans) -> {
                     ResourceSpans.Builder resource = request.addResourceSpansBuilder();
                     resource.getResourceBuilder()
-                            .addAttributes(attribute("service.name", service))
-                            .addAttributes(attribute("service.version", "2.4." + service.length()))
+                            .addAttributes(attribute("service.name", pod.service()))
+                            .addAttributes(attribute("service.version", pod.version()))
                             .addAttributes(attribute("deployment.environment.name", "demo"))
-                            .addAttributes(attribute("k8s.pod.name", service + "-5d8f7c9b4-x2kqp"));
+                            .addAttributes(attribute("k8s.pod.name", pod.name()));
                     resource.addScopeSpansBuilder()
                             .addAllSpans(spans)
                             .getScopeBuilder()
@@ -85,7 +100,8 @@ final class Recorder {
 
         private Operation run(Consumer<Operation> body) {
             body.accept(this);
-            finished.computeIfAbsent(service, name -> new ArrayList<>())
+            Pod pod = new Pod(service, versions.getOrDefault(service, "2.4." + service.length()));
+            finished.computeIfAbsent(pod, _ -> new ArrayList<>())
                     .add(span.setEndTimeUnixNano(nowNanos).build());
             return this;
         }
