@@ -3,8 +3,11 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.terminal.Cells;
+import io.tempo.app.terminal.Quantity;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpJson;
+import io.tempo.core.search.TraceDetails;
+import io.tempo.core.tempopb.TraceCause;
 import io.tempo.querier.frontend.TraceColumns;
 
 import java.nio.charset.StandardCharsets;
@@ -12,28 +15,70 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The line that names the cause of a failed trace. */
+/** The line that names the cause of a failed trace, or the first error of one that succeeded. */
 final class CauseText {
 
     private CauseText() {}
 
-    static String of(String service, String name, String exceptionType, String message) {
-        return Cells.clean(
-                Stream.of("cause", (service + " " + name).strip(), exceptionType, message)
-                        .filter(part -> !part.isEmpty())
-                        .collect(Collectors.joining(": ")));
+    /** For a trace in the answer to a search; empty if it has no errors. */
+    static Optional<String> ofMatch(JsonNode trace) {
+        return line(
+                error(trace.path("cause")),
+                error(trace.path("otherErrors").path(0)),
+                trace.path("otherErrorCount").asInt());
     }
 
-    /** For a trace in the JSON form of {@code tempopb.Trace}; empty if none of its spans failed. */
+    /** For a trace in the JSON form of {@code tempopb.Trace}; empty if it has no errors. */
     static Optional<String> of(JsonNode trace) throws OtlpException {
-        return TraceColumns.causeOf(
-                        OtlpJson.toProtobuf(trace.toString().getBytes(StandardCharsets.UTF_8)))
-                .map(
-                        c ->
-                                of(
-                                        c.getServiceName(),
-                                        c.getName(),
-                                        c.getExceptionType(),
-                                        c.getMessage()));
+        TraceDetails details =
+                TraceColumns.detailsOf(
+                        OtlpJson.toProtobuf(trace.toString().getBytes(StandardCharsets.UTF_8)));
+        return line(
+                details.cause().map(CauseText::error),
+                details.otherErrors().stream().findFirst().map(CauseText::error),
+                details.otherErrorCount());
+    }
+
+    /** An error in words; any part may be "". */
+    static String error(String service, String name, String type, String message, String peer) {
+        String operation = (service + " " + name).strip();
+        return Stream.of(
+                        message.contains(peer) ? operation : operation + " to " + peer,
+                        type,
+                        message)
+                .filter(part -> !part.isEmpty())
+                .collect(Collectors.joining(": "));
+    }
+
+    private static Optional<String> line(
+            Optional<String> cause, Optional<String> other, int others) {
+        return cause.map(text -> "cause: " + text + more(others))
+                .or(() -> other.map(text -> "handled: " + text + more(others - 1)))
+                .map(Cells::clean);
+    }
+
+    private static String more(int errors) {
+        return errors <= 0 ? "" : " (and " + Quantity.count(errors, "other error") + ")";
+    }
+
+    private static String error(TraceCause error) {
+        return error(
+                error.getServiceName(),
+                error.getName(),
+                error.getExceptionType(),
+                error.getMessage(),
+                error.getPeer());
+    }
+
+    private static Optional<String> error(JsonNode error) {
+        return error.isObject()
+                ? Optional.of(
+                        error(
+                                error.path("serviceName").asText(),
+                                error.path("name").asText(),
+                                error.path("exceptionType").asText(),
+                                error.path("message").asText(),
+                                error.path("peer").asText()))
+                : Optional.empty();
     }
 }

@@ -39,16 +39,7 @@ final class SearchText {
                     matched(trace),
                     trace.path("rootServiceName").asText(),
                     trace.path("rootTraceName").asText());
-            JsonNode cause = trace.path("cause");
-            if (cause.isObject()) {
-                table.addLine(
-                        "  "
-                                + CauseText.of(
-                                        cause.path("serviceName").asText(),
-                                        cause.path("name").asText(),
-                                        cause.path("exceptionType").asText(),
-                                        cause.path("message").asText()));
-            }
+            CauseText.ofMatch(trace).ifPresent(line -> table.addLine("  " + line));
             if (spans) {
                 for (JsonNode set : trace.path("spanSets")) {
                     addSpanSet(set, terminal, table);

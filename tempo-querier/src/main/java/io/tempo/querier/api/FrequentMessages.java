@@ -1,5 +1,7 @@
 package io.tempo.querier.api;
 
+import com.google.protobuf.Message;
+
 import com.google.protobuf.MessageOrBuilder;
 
 import io.opentelemetry.proto.common.v1.AnyValue;
@@ -109,7 +111,24 @@ final class FrequentMessages {
             ProtoJson.anyMessage(out, trace.getCause());
         }
         unsigned(out, empty, "durationNanos", trace.getDurationNanos());
+        messages(out, empty, "otherErrors", trace.getOtherErrorsList());
+        small(out, empty, "otherErrorCount", trace.getOtherErrorCount());
+        small(out, empty, "rootStatusCode", trace.getRootStatusCode());
+        messages(out, empty, "calls", trace.getCallsList());
         out.append('}');
+    }
+
+    private static void messages(
+            StringBuilder out, int empty, String name, List<? extends Message> messages) {
+        if (!messages.isEmpty()) {
+            name(out, empty, name);
+            out.append('[');
+            for (int i = 0; i < messages.size(); i++) {
+                separate(out, i);
+                ProtoJson.anyMessage(out, messages.get(i));
+            }
+            out.append(']');
+        }
     }
 
     private static void services(StringBuilder out, Map<String, ServiceStats> services) {

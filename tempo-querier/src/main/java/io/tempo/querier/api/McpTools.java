@@ -6,6 +6,7 @@ import com.google.protobuf.Message;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.common.QueryParamsBuilder;
 
+import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.search.DetailsHint;
 import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.core.traceql.TraceQl;
@@ -69,8 +70,8 @@ final class McpTools {
                 new Tool<>(
                         "traceql-search",
                         "Finds traces with a TraceQL query. Gives the newest that match, each with"
-                                + " some of the spans that matched, and if it failed with its cause:"
-                                + " the deepest failed span.",
+                                + " some of the spans that matched, and if it failed with its cause."
+                                + " otherErrors without a cause were handled.",
                         List.of(
                                 Tool.Argument.required(
                                         QUERY, "TraceQL, such as { status = error }"),
@@ -266,7 +267,7 @@ final class McpTools {
     }
 
     private Tool.Content trace(Map<String, String> arguments, Caller caller)
-            throws ApiException, InterruptedException {
+            throws ApiException, InterruptedException, OtlpException {
         String id = arguments.get("trace_id");
         TraceByIDResponse response = traces.v2(id, new Parameters(QueryParams.of()), caller);
         if (response.getTrace().getResourceSpansCount() == 0) {
@@ -278,7 +279,8 @@ final class McpTools {
                                     : ": " + response.getMessage()));
         }
         ObjectNode answer = LlmFormat.trace(response);
-        TraceColumns.causeOf(response.getTrace().toByteArray())
+        TraceColumns.detailsOf(response.getTrace().toByteArray())
+                .cause()
                 .ifPresent(
                         cause -> answer.putRawValue("cause", new RawValue(ProtoJson.print(cause))));
         return Tool.Content.json("trace", answer.toString());

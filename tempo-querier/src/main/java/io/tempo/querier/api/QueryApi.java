@@ -35,6 +35,7 @@ public final class QueryApi implements AutoCloseable {
     private final MetricsApi metrics;
     private final ExplainApi explain;
     private final TraceDiffApi differences;
+    private final CauseApi causes;
     private final Optional<McpApi> mcp;
     private final StreamingApi streaming;
 
@@ -56,6 +57,7 @@ public final class QueryApi implements AutoCloseable {
         this.metrics = new MetricsApi(frontend, config, limits, clock);
         this.explain = new ExplainApi(search, metrics, config);
         this.differences = new TraceDiffApi(traces);
+        this.causes = new CauseApi(traces, frontend.maxWholeTraceBytes());
         this.mcp =
                 config.mcpServer().enabled()
                         ? Optional.of(
@@ -85,7 +87,9 @@ public final class QueryApi implements AutoCloseable {
                 Access.READ.apply((ctx, request) -> ApiHandler.text(HttpStatus.OK, "echo\n")));
         add(server, api + "/traces/{traceID}", traces::v1);
         add(server, api + "/v2/traces/diff", differences::diff);
+        add(server, api + "/v2/traces/cause", (ctx, request, _) -> causes.ofSent(ctx, request));
         add(server, api + "/v2/traces/{traceID}", traces::v2);
+        add(server, api + "/v2/traces/{traceID}/cause", causes::ofStored);
         add(
                 server,
                 api + "/v2/traces/{traceID}/outline",

@@ -92,6 +92,7 @@ final class SearchApi {
                                 + switch (task.order()) {
                                     case NEWEST -> "the newest";
                                     case LONGEST -> "the longest";
+                                    case RANDOM -> "a random sample";
                                 },
                         "at most " + search.spansPerSpanSet() + " spans shown of each span set");
         return new Explained<>(reply, ReportJson.of(outline(search), settings, report));

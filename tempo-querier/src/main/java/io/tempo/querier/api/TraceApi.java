@@ -183,6 +183,13 @@ final class TraceApi {
                 .build();
     }
 
+    /** As much of a trace as fits into memory; {@code max_bytes_per_trace} does not count. */
+    TraceAnswer inMemory(String id, Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        TraceQuery query = query(id, parameters, caller.tenants());
+        return find(caller, query.withMaxBytes(frontend.maxWholeTraceBytes()), SpanFilter.ALL);
+    }
+
     /** The message of version 2 about missing data. */
     static List<String> messages(TraceQuery query, TraceAnswer answer) {
         List<String> messages = new ArrayList<>();

@@ -5,6 +5,7 @@ import io.tempo.core.columns.SpanTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TraceCombiner;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TraceOrder;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobControl;
@@ -51,7 +52,9 @@ final class WholeTraces {
     }
 
     /** The matches that come first in the search's order, those of split traces made anew. */
-    List<TraceMatch> of(List<TraceMatch> matches) throws InterruptedException {
+    List<TraceMatch> of(List<TraceMatch> found) throws InterruptedException {
+        // Traces that are close in time are looked for in the same blocks.
+        List<TraceMatch> matches = found.stream().sorted(TraceOrder.NEWEST.comparator()).toList();
         long matchBytes = matches.stream().mapToLong(TraceMatch::memoryBytes).sum();
         List<TraceMatch> traces = new ArrayList<>();
         for (int from = 0; from < matches.size(); ) {

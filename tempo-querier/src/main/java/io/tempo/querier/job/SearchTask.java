@@ -124,7 +124,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      */
     public int candidates() {
         return switch (order) {
-            case NEWEST -> limits.traces();
+            case NEWEST, RANDOM -> limits.traces();
             case LONGEST ->
                     Math.clamp(
                             (long) limits.traces() + Math.min(limits.traces(), MAX_RESERVE),

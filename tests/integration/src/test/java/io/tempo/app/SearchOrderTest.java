@@ -44,7 +44,7 @@ class SearchOrderTest {
             }
             var wrong = client.get("/api/search?q=" + TestTempo.encode("{} with (order=\"cost\")"));
             assertThat(wrong.statusCode()).isEqualTo(400);
-            assertThat(wrong.body()).contains("\"newest\" or \"duration\"");
+            assertThat(wrong.body()).contains("\"newest\", \"duration\" or \"random\"");
         }
     }
 

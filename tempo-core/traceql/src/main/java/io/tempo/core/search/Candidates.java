@@ -7,13 +7,11 @@ import io.tempo.core.columns.TraceTable.ServiceStats;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.tempopb.TraceCause;
 
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.IntFunction;
 
 /**
@@ -43,10 +41,10 @@ final class Candidates {
      *
      * @param services null for none
      */
-    record Match(List<SpanSetMatch> spanSets, ServiceStats services, Optional<TraceCause> cause) {
+    record Match(List<SpanSetMatch> spanSets, ServiceStats services, TraceDetails details) {
 
         Match(List<SpanSetMatch> spanSets, ServiceStats services) {
-            this(spanSets, services, Optional.empty());
+            this(spanSets, services, TraceDetails.NONE);
         }
     }
 
@@ -55,7 +53,7 @@ final class Candidates {
         this.result = result;
         this.starts = table.numbers(NumberField.TRACE_START);
         this.durations = table.numbers(NumberField.TRACE_DURATION);
-        this.ranks = table.numbers(result.order().rankField());
+        this.ranks = result.order().ranks(table);
     }
 
     void add(int trace) {
@@ -174,7 +172,7 @@ final class Candidates {
                         durations[trace],
                         match.spanSets(),
                         match.services() == null ? Map.of() : services(match.services()),
-                        match.cause()));
+                        match.details()));
     }
 
     private static Map<String, ServiceCounts> services(ServiceStats stats) {

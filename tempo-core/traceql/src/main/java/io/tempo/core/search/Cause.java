@@ -1,144 +1,175 @@
 package io.tempo.core.search;
 
-import com.google.common.base.Ascii;
+import io.tempo.core.traceql.SpanKind;
 
-import io.opentelemetry.proto.common.v1.AnyValue;
-import io.opentelemetry.proto.common.v1.KeyValue;
-import io.tempo.core.columns.SpanParents;
-import io.tempo.core.columns.TraceTable;
-import io.tempo.core.columns.TraceTable.NumberField;
-import io.tempo.core.columns.TraceTable.StringColumn;
-import io.tempo.core.columns.TraceTable.StringField;
-import io.tempo.core.tempopb.TraceCause;
-import io.tempo.core.traceql.TraceQl;
-import io.tempo.core.traceql.engine.Dialect;
-import io.tempo.core.traceql.engine.QueryPlan;
-import io.tempo.core.traceql.engine.TableEvaluation;
-
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HexFormat;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.BooleanSupplier;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /**
- * Finds the causes of the failed traces in a table. The cause of a trace is its deepest span with
- * the status error; of equally deep spans the earliest, then the one with the lowest id. A missing
- * parent counts as a level. Not thread-safe.
+ * Finds the span that made a request fail. A request failed if its root did, or else the consumer
+ * of one of its messages. From there the failure is followed down through failed spans only, each
+ * time into the child that ended last. A failed child was handled, and is passed over, if:
  *
- * <p>The web UI applies the same rule to the trace that it shows, in {@code trace/cause.ts}.
+ * <ul>
+ *   <li>the same call succeeded later; or
+ *   <li>the parent began other work after it, and either has a different exception of its own, or
+ *       the child was only refused (HTTP 4xx).
+ * </ul>
+ *
+ * <p>A child that was cancelled counts only if no other one failed. A failed span that has no child
+ * to blame is an <em>origin</em>; the cause is one of these.
  */
-public final class Cause {
+final class Cause {
 
-    private static final int ERROR = 2;
-    private static final int MAX_MESSAGE_LENGTH = 500;
+    private static final long MILLISECOND = 1_000_000;
 
-    private static final QueryPlan FIELDS =
-            QueryPlan.of(
-                    TraceQl.parseAndValidate(
-                            """
-                            { } | select(resource.service.name, statusMessage, span.error.type,
-                              event.exception.type, event.exception.message,
-                              span.http.response.status_code, span.http.status_code)
-                            """),
-                    Dialect.REFERENCE);
+    private final SpanTree tree;
+    private final SpanTexts texts;
 
-    private final TraceTable table;
-    private final BooleanSupplier cancelled;
+    /** For each failed span, the child that made it fail, or {@link SpanTree#NONE}. */
+    private final Map<Integer, Integer> blamed = new HashMap<>();
 
-    /** Null until the first failed trace: most tables need none of these columns. */
-    private TableEvaluation fields;
+    private final int[] origins;
+    private final int cause;
 
-    public Cause(TraceTable table, BooleanSupplier cancelled) {
-        this.table = table;
-        this.cancelled = cancelled;
-    }
+    private record Call(String service, String name, String peer, String path) {}
 
-    /** The cause of a trace, by its position in the table; empty if none of its spans failed. */
-    public Optional<TraceCause> of(int trace) {
-        int from = table.traceSpanStart()[trace];
-        int to = table.traceSpanStart()[trace + 1];
-        long[] status = table.numbers(NumberField.SPAN_STATUS);
-        int[] failed = IntStream.range(from, to).filter(s -> status[s] == ERROR).toArray();
-        if (failed.length == 0) {
-            return Optional.empty();
+    Cause(SpanTree tree, SpanTexts texts) {
+        this.tree = tree;
+        this.texts = texts;
+        int[] failed = Arrays.stream(tree.spans()).filter(this::hasFailed).toArray();
+        for (int span : failed) {
+            blamed.put(span, blamedChild(span));
         }
-        long[] ids = table.numbers(NumberField.SPAN_ID);
-        long[] starts = table.numbers(NumberField.SPAN_START);
-        int[] depths = depths(from, to);
-        return Arrays.stream(failed)
-                .boxed()
-                .min(
-                        Comparator.<Integer>comparingInt(span -> -depths[span - from])
-                                .thenComparing(span -> starts[span], Long::compareUnsigned)
-                                .thenComparing(span -> ids[span], Long::compareUnsigned))
-                .map(span -> describe(span, ids[span]));
+        origins = Arrays.stream(failed).filter(this::isOrigin).toArray();
+        int span = failed.length == 0 ? SpanTree.NONE : failedEntry(failed);
+        while (span != SpanTree.NONE && !isOrigin(span)) {
+            span = blamed.get(span);
+        }
+        cause = span;
     }
 
-    /** Levels of the spans of a trace, 1 for a root. */
-    private int[] depths(int from, int to) {
-        int count = to - from;
-        SpanParents tree =
-                SpanParents.of(
-                        count,
-                        Arrays.copyOfRange(table.numbers(NumberField.SPAN_ID), from, to),
-                        Arrays.copyOfRange(table.numbers(NumberField.SPAN_PARENT_ID), from, to),
-                        Arrays.copyOfRange(table.numbers(NumberField.SPAN_KIND), from, to));
-        int[] depths = new int[tree.idCount()];
-        Arrays.fill(depths, count, depths.length, 1);
-        int[] path = new int[count];
-        for (int span = 0; span < count; span++) {
-            int length = 0;
-            int up = span;
-            for (; up != SpanParents.NONE && depths[up] == 0; up = tree.parent(up)) {
-                path[length++] = up;
+    /** The cause; {@link SpanTree#NONE} if the request succeeded. */
+    int span() {
+        return cause;
+    }
+
+    /** All origins, earliest first. */
+    int[] origins() {
+        return origins;
+    }
+
+    boolean isOrigin(int span) {
+        return blamed.getOrDefault(span, span) == SpanTree.NONE;
+    }
+
+    /**
+     * Some tracers give a server's span no status. It failed if a child did, and its response or
+     * its caller says so.
+     */
+    private boolean hasFailed(int span) {
+        if (tree.hasFailed(span)) {
+            return true;
+        }
+        int parent = tree.parent(span);
+        if ((parent != SpanTree.NONE && !tree.is(span, SpanKind.SERVER))
+                || Arrays.stream(tree.children(span)).noneMatch(tree::hasFailed)) {
+            return false;
+        }
+        int status = texts.httpStatus(span);
+        if (status != 0 || parent == SpanTree.NONE) {
+            return status >= 500;
+        }
+        SpanError ofCaller = SpanError.of(tree, texts, parent);
+        return tree.hasFailed(parent)
+                && tree.is(parent, SpanKind.CLIENT)
+                && !ofCaller.hasText()
+                && !ofCaller.isRefusal();
+    }
+
+    private int failedEntry(int[] failed) {
+        int root = lastToEnd(notRetried(tree.roots()));
+        if (root != SpanTree.NONE) {
+            return root;
+        }
+        Set<Integer> producers = new HashSet<>();
+        for (int span : failed) {
+            int parent = tree.parent(span);
+            if (tree.is(span, SpanKind.CONSUMER)
+                    && parent != SpanTree.NONE
+                    && producers.add(parent)) {
+                for (int consumer : notRetried(tree.children(parent))) {
+                    if (tree.is(consumer, SpanKind.CONSUMER)) {
+                        return consumer;
+                    }
+                }
             }
-            int depth = up == SpanParents.NONE ? 0 : depths[up];
-            while (length > 0) {
-                depths[path[--length]] = ++depth;
+        }
+        return SpanTree.NONE;
+    }
+
+    private int blamedChild(int span) {
+        int[] children = tree.children(span);
+        List<Integer> failed = notRetried(children);
+        if (failed.isEmpty()) {
+            return SpanTree.NONE;
+        }
+        SpanError own = SpanError.of(tree, texts, span);
+        int latest = children[children.length - 1];
+        failed.removeIf(child -> beganAfter(latest, child) && wasHandled(child, own));
+        return lastToEnd(failed);
+    }
+
+    private boolean wasHandled(int child, SpanError ofParent) {
+        SpanError error = SpanError.of(tree, texts, child);
+        return ofParent.hasException() ? !ofParent.repeats(error) : error.isRefusal();
+    }
+
+    /** The siblings that failed, without those whose call succeeded later; latest start first. */
+    private List<Integer> notRetried(int[] siblings) {
+        List<Integer> failed = new ArrayList<>();
+        if (Arrays.stream(siblings).noneMatch(this::hasFailed)) {
+            return failed;
+        }
+        Map<Call, Integer> lastSuccess = new HashMap<>();
+        for (int i = siblings.length - 1; i >= 0; i--) {
+            int span = siblings[i];
+            Call call =
+                    new Call(
+                            texts.service(span),
+                            texts.name(span),
+                            texts.peer(span),
+                            texts.path(span));
+            Integer success = lastSuccess.get(call);
+            if (!hasFailed(span)) {
+                lastSuccess.putIfAbsent(call, span);
+            } else if (success == null || !beganAfter(success, span)) {
+                failed.add(span);
             }
         }
-        return depths;
+        return failed;
     }
 
-    private TraceCause describe(int span, long id) {
-        if (fields == null) {
-            fields = FIELDS.evaluate(table, 0, 0, cancelled);
-        }
-        Map<String, String> values = new HashMap<>();
-        for (KeyValue field : fields.attributes(span)) {
-            AnyValue value = field.getValue();
-            values.put(
-                    field.getKey(),
-                    value.hasIntValue()
-                            ? Long.toString(value.getIntValue())
-                            : value.getStringValue());
-        }
-        String type = first(values, "exception.type");
-        String message = first(values, "exception.message", "statusMessage");
-        if (type.isEmpty() && message.isEmpty()) {
-            String code = first(values, "http.response.status_code", "http.status_code");
-            message = code.matches("[45]\\d\\d") ? "HTTP " + code : first(values, "error.type");
-        }
-        StringColumn names = table.strings(StringField.SPAN_NAME);
-        return TraceCause.newBuilder()
-                .setSpanID(HexFormat.of().toHexDigits(id))
-                .setServiceName(first(values, "service.name"))
-                .setName(names.strings().text(names.ids()[span]))
-                .setExceptionType(type)
-                .setMessage(Ascii.truncate(message, MAX_MESSAGE_LENGTH, "…"))
-                .build();
+    private boolean beganAfter(int span, int other) {
+        long start = tree.start(span);
+        // Node.js rounds the start of a span down to milliseconds.
+        long latestStart = start % MILLISECOND == 0 ? start + MILLISECOND - 1 : start;
+        return span != other && latestStart >= tree.end(other) && tree.end(span) > tree.end(other);
     }
 
-    private static String first(Map<String, String> values, String... keys) {
-        return Stream.of(keys)
-                .map(key -> values.getOrDefault(key, ""))
-                .filter(value -> !value.isBlank())
-                .findFirst()
-                .orElse("");
+    private int lastToEnd(List<Integer> spans) {
+        return spans.stream()
+                .max(
+                        Comparator.comparing(
+                                        (Integer span) ->
+                                                !SpanError.of(tree, texts, span).isCancellation())
+                                .thenComparingLong(tree::end))
+                .orElse(SpanTree.NONE);
     }
 }

@@ -1,25 +1,54 @@
 package io.tempo.core.search;
 
 import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.TraceQl;
 
+import java.util.Optional;
+
 /**
- * The query hint {@code details=true}, which adds the exact duration and the {@link Cause} to each
+ * The query hint {@code details}, which adds the exact duration and {@link TraceDetails} to each
  * trace of a search. It is a hint so that it reaches every querier with the query's text, and
  * earlier releases ignore it.
  */
-public final class DetailsHint {
+public enum DetailsHint {
+    /** For clients: the cause, the other errors and the root's status code. */
+    CAUSE(new Static.BooleanValue(true)),
+    /** For groups of errors: more errors of a trace, each with a filter that finds it. */
+    ERRORS(new Static.StringValue("errors")),
+    /** For comparisons: the cause and the call tree. */
+    CALLS(new Static.StringValue("calls"));
 
     private static final String NAME = "details";
 
-    private DetailsHint() {}
+    private final String value;
 
-    public static boolean isIn(Query query) {
-        return query.hints().findBoolean(NAME).orElse(false);
+    DetailsHint(Static value) {
+        this.value = value.text();
     }
 
-    /** The query with the hint; one that does not parse is returned unchanged. */
+    /** The details that a query asks for. */
+    public static Optional<DetailsHint> of(Query query) {
+        String given = query.hints().find(NAME).map(Static::text).orElse("");
+        for (DetailsHint hint : values()) {
+            if (hint.value.equals(given)) {
+                return Optional.of(hint);
+            }
+        }
+        return Optional.empty();
+    }
+
+    public static boolean isIn(Query query) {
+        return of(query).isPresent();
+    }
+
+    /** The query with {@link #CAUSE}; one that does not parse is returned unchanged. */
     public static String addedTo(String query) {
-        return TraceQl.withHint(query, NAME + "=true");
+        return TraceQl.withHint(query, CAUSE.text());
+    }
+
+    /** The hint as it is written in {@code with (...)}. */
+    public String text() {
+        return NAME + "=" + value;
     }
 }

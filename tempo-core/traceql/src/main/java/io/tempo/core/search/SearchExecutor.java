@@ -7,6 +7,8 @@ import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
 
+import java.util.Optional;
+
 /**
  * Searches tables for a TraceQL query. Span sets are built only for traces that rank high enough to
  * enter the result. Thread-safe.
@@ -14,15 +16,15 @@ import io.tempo.core.traceql.engine.SearchStats;
 public final class SearchExecutor implements TraceSearch {
 
     private final QueryPlan plan;
-    private final boolean withCauses;
+    private final Optional<DetailsHint> details;
 
     public SearchExecutor(QueryPlan plan) {
-        this(plan, false);
+        this(plan, Optional.empty());
     }
 
-    private SearchExecutor(QueryPlan plan, boolean withCauses) {
+    private SearchExecutor(QueryPlan plan, Optional<DetailsHint> details) {
         this.plan = plan;
-        this.withCauses = withCauses;
+        this.details = details;
     }
 
     /**
@@ -31,16 +33,14 @@ public final class SearchExecutor implements TraceSearch {
      * @throws TraceQlException if it is one that finds no spans
      */
     public static SearchExecutor of(Query query) {
-        return new SearchExecutor(
-                QueryPlan.of(query, Dialect.REFERENCE),
-                DetailsHint.isIn(query));
+        return new SearchExecutor(QueryPlan.of(query, Dialect.REFERENCE), DetailsHint.of(query));
     }
 
     @Override
     public void evaluate(
             TraceTable table, SearchRequest request, TopTraces result, SearchStats stats) {
         if (!plan.isConstantFalse()) {
-            new TableSearch(plan, withCauses, table, request, result).run(stats);
+            new TableSearch(plan, details, table, request, result).run(stats);
         }
     }
 }

@@ -5,7 +5,6 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
-import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
@@ -34,8 +33,8 @@ final class TableSearch {
     private static final int ASSUMED_MATCHES = 4;
 
     private final QueryPlan plan;
-    private final boolean withCauses;
-    private final Cause causesOfTable;
+    private final Optional<DetailsHint> hint;
+    private final Optional<DetailsReader> detailsOfTable;
     private final TraceTable table;
     private final SearchRequest request;
     private final TopTraces result;
@@ -53,13 +52,13 @@ final class TableSearch {
 
     TableSearch(
             QueryPlan plan,
-            boolean withCauses,
+            Optional<DetailsHint> hint,
             TraceTable table,
             SearchRequest request,
             TopTraces result) {
         this.plan = plan;
-        this.withCauses = withCauses;
-        this.causesOfTable = new Cause(table, request.cancelled());
+        this.hint = hint;
+        this.detailsOfTable = hint.map(wanted -> new DetailsReader(table, wanted));
         this.table = table;
         this.request = request;
         this.result = result;
@@ -112,7 +111,7 @@ final class TableSearch {
     private Candidates.Match match(int trace) {
         readsWholeColumns = readsWholeColumns || !isCheaperAlone();
         if (readsWholeColumns) {
-            return match(table, evaluation(), causesOfTable, trace);
+            return match(table, evaluation(), detailsOfTable, trace);
         }
         TraceTable alone = table.traceAlone(trace);
         // Candidates are within the window.
@@ -120,7 +119,7 @@ final class TableSearch {
                 match(
                         alone,
                         plan.evaluate(alone, 0, 0, request.cancelled()),
-                        new Cause(alone, request.cancelled()),
+                        hint.map(wanted -> new DetailsReader(alone, wanted)),
                         0);
         tracesAlone++;
         matchesAlone += match == null ? 0 : 1;
@@ -138,13 +137,16 @@ final class TableSearch {
     }
 
     private Candidates.Match match(
-            TraceTable source, TableEvaluation evaluated, Cause causes, int trace) {
+            TraceTable source,
+            TableEvaluation evaluated,
+            Optional<DetailsReader> reader,
+            int trace) {
         List<SpanSetMatch> sets = spanSets(source, request, evaluated, trace);
         if (sets == null) {
             return null;
         }
-        Optional<TraceCause> cause = withCauses ? causes.of(trace) : Optional.empty();
-        return new Candidates.Match(sets, source.serviceStats(trace), cause);
+        TraceDetails details = reader.map(r -> r.read(trace)).orElse(TraceDetails.NONE);
+        return new Candidates.Match(sets, source.serviceStats(trace), details);
     }
 
     private static List<SpanSetMatch> spanSets(

@@ -105,13 +105,13 @@ public final class TopTraces {
     public boolean mayGainFrom(long endNanos) {
         return switch (order) {
             case NEWEST -> endNanos < 0 || endNanos >= thresholdNanos();
-            case LONGEST -> true;
+            case LONGEST, RANDOM -> true;
         };
     }
 
     /** Whether a trace would be kept if it were added now. */
     public boolean mayEnter(TraceId id, long startNanos, long durationNanos) {
-        long rank = order.rankNanos(startNanos, durationNanos);
+        long rank = order.rankNanos(id, startNanos, durationNanos);
         if (Long.compareUnsigned(rank, floorNanos.getAsLong()) < 0 || !wanted.test(id)) {
             return false;
         }
@@ -168,7 +168,7 @@ public final class TopTraces {
     }
 
     private long rank(TraceMatch trace) {
-        return order.rankNanos(trace.startNanos(), trace.durationNanos());
+        return order.rankNanos(trace.traceId(), trace.startNanos(), trace.durationNanos());
     }
 
     /** How many traces are kept now. */

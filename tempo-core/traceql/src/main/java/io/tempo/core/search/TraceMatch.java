@@ -3,7 +3,6 @@ package io.tempo.core.search;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.ServiceStats;
-import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.tempopb.TraceSearchMetadata;
 
 import java.util.ArrayList;
@@ -11,7 +10,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * A trace of a search's answer, or the part of it that one table holds.
@@ -22,7 +20,7 @@ import java.util.Optional;
  * @param durationNanos nanoseconds from there to the end of its latest span
  * @param spanSets what matched; empty in answers to tag searches
  * @param services counts per service of the whole stored trace; empty in answers to tag searches
- * @param cause see {@link Cause}; empty unless the trace failed and the query asks for it
+ * @param details {@link TraceDetails#NONE} unless the query asks for them
  */
 public record TraceMatch(
         TraceId traceId,
@@ -32,9 +30,9 @@ public record TraceMatch(
         long durationNanos,
         List<SpanSetMatch> spanSets,
         Map<String, ServiceCounts> services,
-        Optional<TraceCause> cause) {
+        TraceDetails details) {
 
-    /** A match without a cause. */
+    /** A match without details. */
     public TraceMatch(
             TraceId traceId,
             String rootService,
@@ -43,7 +41,7 @@ public record TraceMatch(
             long durationNanos,
             List<SpanSetMatch> spanSets,
             Map<String, ServiceCounts> services) {
-        this(traceId, rootService, rootName, startNanos, durationNanos, spanSets, services, Optional.empty());
+        this(traceId, rootService, rootName, startNanos, durationNanos, spanSets, services, TraceDetails.NONE);
     }
 
     /** Stands for the root service of a trace whose root span has not arrived. */
@@ -75,18 +73,18 @@ public record TraceMatch(
                         : other.durationNanos,
                 List.copyOf(sets.values()),
                 counts,
-                cause.or(other::cause));
+                details.or(other.details));
     }
 
     /** The same match with another duration. */
     public TraceMatch withDuration(long nanos) {
         return new TraceMatch(
-                traceId, rootService, rootName, startNanos, nanos, spanSets, services, cause);
+                traceId, rootService, rootName, startNanos, nanos, spanSets, services, details);
     }
 
     /** Memory that this takes, roughly. */
     public long memoryBytes() {
-        long bytes = 400 + 120L * services.size() + 2L * cause.map(TraceCause::getSerializedSize).orElse(0);
+        long bytes = 400 + 120L * services.size() + details.memoryBytes();
         for (SpanSetMatch set : spanSets) {
             bytes += set.memoryBytes();
         }
@@ -124,8 +122,7 @@ public record TraceMatch(
                                         .setSpanCount(counts.spans())
                                         .setErrorCount(counts.errors())
                                         .build()));
-        cause.ifPresent(builder::setCause);
-        return builder.build();
+        return details.addTo(builder).build();
     }
 
     /**
@@ -152,6 +149,6 @@ public record TraceMatch(
                 Integer.toUnsignedLong(message.getDurationMs()) * 1_000_000,
                 sets,
                 services,
-                message.hasCause() ? Optional.of(message.getCause()) : Optional.empty());
+                TraceDetails.fromProto(message));
     }
 }

@@ -1,11 +1,13 @@
 package io.tempo.core.search;
 
+import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.traceql.Hints;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.TraceQlException;
 
+import java.util.Arrays;
 import java.util.Comparator;
 
 /**
@@ -15,17 +17,44 @@ import java.util.Comparator;
  */
 public enum TraceOrder {
     /** The latest start first. */
-    NEWEST("newest", NumberField.TRACE_START) {
+    NEWEST("newest") {
         @Override
-        long rankNanos(long startNanos, long durationNanos) {
+        long rankNanos(TraceId id, long startNanos, long durationNanos) {
             return startNanos;
+        }
+
+        @Override
+        long[] ranks(TraceTable table) {
+            return table.numbers(NumberField.TRACE_START);
         }
     },
     /** The longest duration first: {@code with (order="duration")}. */
-    LONGEST("duration", NumberField.TRACE_DURATION) {
+    LONGEST("duration") {
         @Override
-        long rankNanos(long startNanos, long durationNanos) {
+        long rankNanos(TraceId id, long startNanos, long durationNanos) {
             return durationNanos;
+        }
+
+        @Override
+        long[] ranks(TraceTable table) {
+            return table.numbers(NumberField.TRACE_DURATION);
+        }
+    },
+    /**
+     * By a hash of the trace id, so that the first traces are a uniform sample, and the same one in
+     * every process: {@code with (order="random")}.
+     */
+    RANDOM("random") {
+        @Override
+        long rankNanos(TraceId id, long startNanos, long durationNanos) {
+            return randomRank(id);
+        }
+
+        @Override
+        long[] ranks(TraceTable table) {
+            long[] ranks = new long[table.traceCount()];
+            Arrays.setAll(ranks, trace -> randomRank(table.traceId(trace)));
+            return ranks;
         }
     };
 
@@ -33,7 +62,6 @@ public enum TraceOrder {
     private static final String HINT = "order";
 
     private final String word;
-    private final NumberField rankField;
     private final Comparator<TraceMatch> comparator =
             (a, b) ->
                     compare(
@@ -44,9 +72,8 @@ public enum TraceOrder {
                             b.durationNanos(),
                             b.traceId());
 
-    TraceOrder(String word, NumberField rankField) {
+    TraceOrder(String word) {
         this.word = word;
-        this.rankField = rankField;
     }
 
     /**
@@ -73,15 +100,31 @@ public enum TraceOrder {
         throw new TraceQlException(
                 TraceQlException.Kind.VALIDATION,
                 hint.at(),
-                "the hint order is \"newest\" or \"duration\", got " + hint.value().text());
+                "the hint order is \"newest\", \"duration\" or \"random\", got "
+                        + hint.value().text());
     }
 
     /** How high a trace ranks. */
-    abstract long rankNanos(long startNanos, long durationNanos);
+    abstract long rankNanos(TraceId id, long startNanos, long durationNanos);
 
-    /** Where tables have the rank. */
-    NumberField rankField() {
-        return rankField;
+    /** The rank of each trace of a table. */
+    abstract long[] ranks(TraceTable table);
+
+    /** The share of all trace ids that come no later than this one in {@link #RANDOM} order. */
+    public static double shareUpTo(TraceId id) {
+        return (Long.MAX_VALUE - randomRank(id) + 1) / (double) Long.MAX_VALUE;
+    }
+
+    /** Uniform from 1 to {@link Long#MAX_VALUE}, also for ids that count up or begin with a time. */
+    private static long randomRank(TraceId id) {
+        return mix(mix(id.high()) + id.low()) >>> 1 | 1;
+    }
+
+    /** The output function of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014). */
+    private static long mix(long value) {
+        long z = (value ^ value >>> 30) * 0xbf58476d1ce4e5b9L;
+        z = (z ^ z >>> 27) * 0x94d049bb133111ebL;
+        return z ^ z >>> 31;
     }
 
     /** What is shown first comes first. */
@@ -92,7 +135,9 @@ public enum TraceOrder {
     /** As {@link #comparator}. */
     int compare(
             long startA, long durationA, TraceId idA, long startB, long durationB, TraceId idB) {
-        int c = Long.compareUnsigned(rankNanos(startB, durationB), rankNanos(startA, durationA));
+        int c =
+                Long.compareUnsigned(
+                        rankNanos(idB, startB, durationB), rankNanos(idA, startA, durationA));
         if (c == 0) {
             c = Long.compareUnsigned(startB, startA);
         }

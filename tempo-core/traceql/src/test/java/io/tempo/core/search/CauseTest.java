@@ -1,6 +1,7 @@
 package io.tempo.core.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 
@@ -8,12 +9,14 @@ import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.opentelemetry.proto.trace.v1.Status;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.testing.Traces;
 import io.tempo.core.traceql.TraceQl;
@@ -23,43 +26,146 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Optional;
 
-/** The cause that a search names for a failed trace. */
+/** The details that a search gives for a trace. */
 class CauseTest {
 
     @Test
-    void isTheDeepestErrorWithItsLastException() throws Exception {
-        Span.Builder deepest = failed(5, 3, 20, "status text");
-        deepest.addEvents(exception("IOError", "retried"))
-                .addEvents(exception("a.Deadlock", "gave up"));
-        assertThat(
-                        causeOf(
-                                failed(1, 0, 0, "root"),
-                                failed(2, 1, 1, "earlier, but not as deep"),
-                                span(3, 1, 10),
-                                failed(4, 3, 30, "as deep, but later"),
-                                deepest))
+    void followsTheChildThatEndedLastAndNamesItsHost() throws Exception {
+        TraceDetails details =
+                detailsOf(
+                        failed(1, 0, 0, 100, "").addAttributes(text("http.status_code", "500")),
+                        get(2, 10, 20, "http://coupons/c/1", 404),
+                        get(3, 30, 90, "https://me:secret@bank:443/charge?card=1", 503));
+        assertThat(details.cause())
                 .hasValue(
                         TraceCause.newBuilder()
-                                .setSpanID("0000000000000005")
+                                .setSpanID("0000000000000003")
                                 .setServiceName("shop")
-                                .setName("span 5")
-                                .setExceptionType("a.Deadlock")
-                                .setMessage("gave up")
+                                .setName("GET")
+                                .setMessage("HTTP 503 from bank:443/charge")
+                                .setPeer("bank:443")
+                                .setCode("503")
                                 .build());
+        assertThat(details.otherErrors()).extracting(TraceCause::getCode).containsExactly("404");
+        assertThat(details.rootStatusCode()).isEqualTo(500);
     }
 
     @Test
-    void fallsBackToTheStatusCodeAndCountsAMissingParent() throws Exception {
-        Span.Builder orphan = failed(2, 9, 5, "").addAttributes(text("http.status_code", "503"));
-        assertThat(causeOf(failed(1, 0, 0, "root"), orphan).map(TraceCause::getMessage))
-                .hasValue("HTTP 503");
+    void takesTypeAndMessageFromTheLastException() throws Exception {
+        Span.Builder child =
+                failed(2, 1, 10, 20, "status text")
+                        .addEvents(exception("IOError", "retried"))
+                        .addEvents(exception("a.Deadlock", "gave up"));
+        assertThat(detailsOf(failed(1, 0, 0, 30, "root"), child).cause().orElseThrow())
+                .extracting(TraceCause::getExceptionType, TraceCause::getMessage)
+                .containsExactly("a.Deadlock", "gave up");
     }
 
     @Test
-    void isAbsentWithoutErrors() throws Exception {
-        assertThat(causeOf(span(1, 0, 0), span(2, 1, 1))).isEmpty();
+    void doesNotDescendThroughASpanThatSucceeded() throws Exception {
+        assertThat(
+                        messageOf(
+                                failed(1, 0, 0, 100, ""),
+                                failed(2, 1, 10, 20, "card declined"),
+                                span(3, 1, 30, 90),
+                                failed(4, 3, 40, 50, "cache timeout")))
+                .isEqualTo("card declined");
+    }
+
+    @Test
+    void staysAtItsOwnErrorIfWorkWentOnAfterTheFailedChild() throws Exception {
+        Span.Builder root = failed(1, 0, 0, 100, "").addEvents(exception("NPE", "price is null"));
+        assertThat(messageOf(root, failed(2, 1, 10, 20, "cache timeout"), span(3, 1, 30, 40)))
+                .isEqualTo("price is null");
+        assertThat(messageOf(root, span(3, 1, 5, 9), failed(2, 1, 10, 20, "cache timeout")))
+                .isEqualTo("cache timeout");
+    }
+
+    @Test
+    void aRollbackDoesNotHideTheErrorThatTheParentWraps() throws Exception {
+        assertThat(
+                        messageOf(
+                                failed(1, 0, 0, 100, "")
+                                        .addEvents(exception("Dao", "cannot save: deadlock")),
+                                failed(2, 1, 10, 20, "deadlock"),
+                                span(3, 1, 30, 40)))
+                .isEqualTo("deadlock");
+    }
+
+    @Test
+    void passesOverRefusalsRetriesAndCancellations() throws Exception {
+        Span.Builder root = failed(1, 0, 0, 100, "").addAttributes(text("http.status_code", "500"));
+        assertThat(messageOf(root, get(2, 10, 20, "http://a/", 404), span(3, 1, 30, 40)))
+                .isEqualTo("HTTP 500");
+        assertThat(
+                        messageOf(
+                                root,
+                                get(2, 10, 20, "http://a/", 503),
+                                get(3, 30, 40, "http://a/", 200)))
+                .isEqualTo("HTTP 500");
+        assertThat(
+                        messageOf(
+                                root,
+                                failed(2, 1, 10, 20, "disk full"),
+                                failed(3, 1, 10, 21, "context canceled")))
+                .isEqualTo("disk full");
+    }
+
+    @Test
+    void aRequestThatSucceededHasOnlyOtherErrors() throws Exception {
+        TraceDetails details =
+                detailsOf(
+                        span(1, 0, 0, 100),
+                        get(2, 10, 20, "http://a/", 404),
+                        get(3, 30, 40, "http://a/", 404));
+        assertThat(details.cause()).isEmpty();
+        assertThat(details.otherErrorCount()).isEqualTo(2);
+        assertThat(details.otherErrors()).extracting(TraceCause::getCount).containsExactly(2);
+        assertThat(detailsOf(span(1, 0, 0, 9), span(2, 1, 1, 2))).isEqualTo(TraceDetails.NONE);
+    }
+
+    @Test
+    void aFailedConsumerAndASpanWithoutItsParentCanBeTheCause() throws Exception {
+        Span.Builder consumer =
+                failed(2, 1, 50, 60, "no address").setKind(SpanKind.SPAN_KIND_CONSUMER);
+        assertThat(messageOf(span(1, 0, 0, 10), consumer)).isEqualTo("no address");
+        assertThat(messageOf(failed(1, 0, 0, 100, "root"), failed(2, 9, 5, 9, "orphan")))
+                .isEqualTo("orphan");
+    }
+
+    @Test
+    void readsTheMessagesOfZipkinAndJaeger() throws Exception {
+        assertThat(messageOf(failed(1, 0, 0, 9, "").addAttributes(text("error", "no answer"))))
+                .isEqualTo("no answer");
+        Span.Event.Builder log =
+                Span.Event.newBuilder()
+                        .setName("error")
+                        .addAttributes(text("message", "no driver"));
+        assertThat(messageOf(failed(1, 0, 0, 9, "").addEvents(log))).isEqualTo("no driver");
+    }
+
+    @Test
+    void theCallTreeAddsUpLoopsAndCountsOverlappingChildrenOnce() throws Exception {
+        List<TraceCall> calls =
+                detailsOf(
+                                DetailsHint.CALLS,
+                                span(1, 0, 0, 100),
+                                get(2, 10, 40, "http://a/1", 200),
+                                get(3, 30, 50, "http://a/2", 503),
+                                span(4, 1, 90, 120))
+                        .calls();
+        assertThat(calls)
+                .extracting(
+                        TraceCall::getParent,
+                        TraceCall::getName,
+                        TraceCall::getCount,
+                        TraceCall::getSelfNanos,
+                        TraceCall::getFailed)
+                .containsExactly(
+                        tuple(0, "span 1", 1, 50L, 0),
+                        tuple(1, "GET", 2, 50L, 1),
+                        tuple(1, "span 4", 1, 30L, 0));
     }
 
     @Test
@@ -70,8 +176,17 @@ class CauseTest {
         assertThat(DetailsHint.addedTo("{ name = ")).isEqualTo("{ name = ");
     }
 
+    private static String messageOf(Span.Builder... spans) throws Exception {
+        return detailsOf(spans).cause().orElseThrow().getMessage();
+    }
+
+    private static TraceDetails detailsOf(Span.Builder... spans) throws Exception {
+        return detailsOf(DetailsHint.CAUSE, spans);
+    }
+
     /** Searches recent spans and a block, which must agree. The query matches only the root. */
-    private static Optional<TraceCause> causeOf(Span.Builder... spans) throws Exception {
+    private static TraceDetails detailsOf(DetailsHint hint, Span.Builder... spans)
+            throws Exception {
         ResourceSpans.Builder resource = ResourceSpans.newBuilder();
         resource.getResourceBuilder().addAttributes(text("service.name", "shop"));
         List.of(spans).forEach(resource.addScopeSpansBuilder()::addSpans);
@@ -79,12 +194,13 @@ class CauseTest {
                 Traces.columns(
                         TracesData.newBuilder().addResourceSpans(resource).build().toByteArray());
         String query = "{ name = `span 1` }";
+        String detailed = TraceQl.withHint(query, hint.text());
         TraceTable stored = TableSource.written(columns, BlockVersion.VPARQUET5).table(0);
-        TraceMatch match = search(DetailsHint.addedTo(query), new SpanTable(columns));
-        assertThat(search(DetailsHint.addedTo(query), stored).cause()).isEqualTo(match.cause());
-        assertThat(TraceMatch.fromProto(match.toProto(false)).cause()).isEqualTo(match.cause());
-        assertThat(search(query, stored).cause()).isEmpty();
-        return match.cause();
+        TraceMatch match = search(detailed, new SpanTable(columns));
+        assertThat(search(detailed, stored).details()).isEqualTo(match.details());
+        assertThat(TraceMatch.fromProto(match.toProto(false)).details()).isEqualTo(match.details());
+        assertThat(search(query, stored).details()).isEqualTo(TraceDetails.NONE);
+        return match.details();
     }
 
     private static TraceMatch search(String query, TraceTable table) {
@@ -94,22 +210,34 @@ class CauseTest {
         return result.results().getFirst();
     }
 
-    private static Span.Builder span(long id, long parent, long start) {
+    private static Span.Builder span(long id, long parent, long start, long end) {
         return Span.newBuilder()
                 .setTraceId(id(1).concat(id(1)))
                 .setSpanId(id(id))
                 .setParentSpanId(parent == 0 ? ByteString.EMPTY : id(parent))
                 .setName("span " + id)
                 .setStartTimeUnixNano(1000 + start)
-                .setEndTimeUnixNano(2000);
+                .setEndTimeUnixNano(1000 + end);
     }
 
-    private static Span.Builder failed(long id, long parent, long start, String message) {
-        return span(id, parent, start)
+    private static Span.Builder failed(long id, long parent, long start, long end, String message) {
+        return span(id, parent, start, end)
                 .setStatus(
                         Status.newBuilder()
                                 .setCode(Status.StatusCode.STATUS_CODE_ERROR)
                                 .setMessage(message));
+    }
+
+    /** An HTTP call of the root. */
+    private static Span.Builder get(long id, long start, long end, String url, int status) {
+        return (status < 400 ? span(id, 1, start, end) : failed(id, 1, start, end, ""))
+                .setName("GET")
+                .setKind(SpanKind.SPAN_KIND_CLIENT)
+                .addAttributes(text("url.full", url))
+                .addAttributes(
+                        KeyValue.newBuilder()
+                                .setKey("http.response.status_code")
+                                .setValue(AnyValue.newBuilder().setIntValue(status)));
     }
 
     private static Span.Event.Builder exception(String type, String message) {

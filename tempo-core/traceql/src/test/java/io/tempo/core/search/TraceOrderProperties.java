@@ -76,6 +76,7 @@ class TraceOrderProperties {
         return switch (order) {
             case NEWEST -> trace.startNanos();
             case LONGEST -> trace.durationNanos();
+            case RANDOM -> (long) (-1e15 * TraceOrder.shareUpTo(trace.traceId()));
         };
     }
 
@@ -96,7 +97,7 @@ class TraceOrderProperties {
         }
         assertThatThrownBy(() -> order("{} with (order=\"oldest\")"))
                 .hasMessageContaining("line 1, col 10")
-                .hasMessageContaining("\"newest\" or \"duration\"");
+                .hasMessageContaining("\"newest\", \"duration\" or \"random\"");
     }
 
     private static TraceOrder order(String query) {

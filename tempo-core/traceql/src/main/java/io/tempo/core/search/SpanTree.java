@@ -1,0 +1,142 @@
+package io.tempo.core.search;
+
+import io.tempo.core.columns.SpanParents;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.traceql.SpanKind;
+import io.tempo.core.traceql.Status;
+
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.stream.IntStream;
+
+/**
+ * The spans of one trace of a table as a tree. Spans are named by their rows in the table, and
+ * listed by start, then by id. A span whose parent is missing becomes a child of the root, or a
+ * root if the trace has none.
+ */
+final class SpanTree {
+
+    static final int NONE = -1;
+
+    private static final int[] NO_SPANS = {};
+
+    private final int from;
+    private final long[] ids;
+    private final long[] starts;
+    private final long[] durations;
+    private final long[] kinds;
+    private final long[] statuses;
+    private final int[] spans;
+    private final int[] parents;
+    private final int[][] children;
+    private final int[] roots;
+    private final boolean hasRoot;
+
+    SpanTree(TraceTable table, int trace) {
+        from = table.traceSpanStart()[trace];
+        int to = table.traceSpanStart()[trace + 1];
+        ids = table.numbers(NumberField.SPAN_ID);
+        starts = table.numbers(NumberField.SPAN_START);
+        durations = table.numbers(NumberField.SPAN_DURATION);
+        kinds = table.numbers(NumberField.SPAN_KIND);
+        statuses = table.numbers(NumberField.SPAN_STATUS);
+        spans =
+                IntStream.range(from, to)
+                        .boxed()
+                        .sorted(Comparator.comparingLong(this::start).thenComparingLong(this::id))
+                        .mapToInt(Integer::intValue)
+                        .toArray();
+        SpanParents stored =
+                SpanParents.of(
+                        spans.length,
+                        Arrays.copyOfRange(ids, from, to),
+                        Arrays.copyOfRange(table.numbers(NumberField.SPAN_PARENT_ID), from, to),
+                        Arrays.copyOfRange(kinds, from, to));
+        int root =
+                Arrays.stream(spans)
+                        .filter(span -> stored.parent(span - from) == SpanParents.NONE)
+                        .findFirst()
+                        .orElse(NONE);
+        hasRoot = root != NONE;
+        parents = new int[spans.length];
+        for (int i = 0; i < parents.length; i++) {
+            int parent = stored.parent(i);
+            parents[i] =
+                    parent == SpanParents.NONE
+                            ? NONE
+                            : parent < parents.length ? from + parent : root;
+        }
+        roots = Arrays.stream(spans).filter(span -> parent(span) == NONE).toArray();
+        children = listChildren();
+    }
+
+    private int[][] listChildren() {
+        int[] counts = new int[spans.length];
+        for (int parent : parents) {
+            if (parent != NONE) {
+                counts[parent - from]++;
+            }
+        }
+        int[][] lists = new int[spans.length][];
+        Arrays.setAll(lists, i -> counts[i] == 0 ? NO_SPANS : new int[counts[i]]);
+        for (int i = spans.length - 1; i >= 0; i--) {
+            int parent = parent(spans[i]);
+            if (parent != NONE) {
+                lists[parent - from][--counts[parent - from]] = spans[i];
+            }
+        }
+        return lists;
+    }
+
+    int[] spans() {
+        return spans;
+    }
+
+    int[] roots() {
+        return roots;
+    }
+
+    /** Whether the real root has arrived. */
+    boolean hasRoot() {
+        return hasRoot;
+    }
+
+    int parent(int span) {
+        return parents[span - from];
+    }
+
+    int[] children(int span) {
+        return children[span - from];
+    }
+
+    long id(int span) {
+        return ids[span];
+    }
+
+    long start(int span) {
+        return starts[span];
+    }
+
+    /** Nanoseconds; 0 for a span that ends before it starts. */
+    long duration(int span) {
+        return Math.max(0, durations[span]);
+    }
+
+    long end(int span) {
+        return start(span) + duration(span);
+    }
+
+    boolean is(int span, SpanKind kind) {
+        return kinds[span] == kind.code();
+    }
+
+    /** Whether a span is a call to another process. */
+    boolean isOutgoing(int span) {
+        return is(span, SpanKind.CLIENT) || is(span, SpanKind.PRODUCER);
+    }
+
+    boolean hasFailed(int span) {
+        return statuses[span] == Status.ERROR.code();
+    }
+}

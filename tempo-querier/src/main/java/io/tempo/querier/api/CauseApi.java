@@ -1,0 +1,88 @@
+package io.tempo.querier.api;
+
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.server.ServiceRequestContext;
+
+import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.OtlpException;
+import io.tempo.core.otlp.OtlpJson;
+import io.tempo.core.search.TraceDetails;
+import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.server.RequestBody;
+import io.tempo.core.server.RequestException;
+import io.tempo.querier.frontend.Caller;
+import io.tempo.querier.frontend.TraceAnswer;
+import io.tempo.querier.frontend.TraceColumns;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+
+/** The cause and the other errors of a stored trace, or of one that the client sends. */
+final class CauseApi {
+
+    private static final int MAX_BODY_BYTES = 256 << 20;
+
+    private final TraceApi traces;
+    private final int maxBodyBytes;
+    private final MemoryBudget bodies;
+
+    /**
+     * The endpoints.
+     *
+     * @param maxTraceBytes the encoded size of the largest trace that can be decoded
+     */
+    CauseApi(TraceApi traces, long maxTraceBytes) {
+        this.traces = traces;
+        this.maxBodyBytes = (int) Math.min(maxTraceBytes, MAX_BODY_BYTES);
+        this.bodies = new MemoryBudget(2L * maxBodyBytes);
+    }
+
+    /** {@code GET /api/v2/traces/{id}/cause}. */
+    HttpResponse ofStored(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
+            throws Exception {
+        String id = ctx.pathParam("traceID");
+        TraceAnswer answer =
+                traces.inMemory(id, new Parameters(ctx.queryParams()), Caller.of(ctx, tenants));
+        List<String> missing = new ArrayList<>(answer.unreadable());
+        if (answer.tooLarge()) {
+            missing.add("the trace is too large for memory: only its oldest spans were examined");
+        }
+        if (answer.trace().getResourceSpansCount() == 0 && missing.isEmpty()) {
+            throw new ApiException(
+                    HttpStatus.NOT_FOUND, "there is no trace " + Parameters.quoted(id));
+        }
+        return ResponseFormat.of(request.headers())
+                .response(TraceColumns.detailsOf(answer.trace().toByteArray()).toProto(), missing);
+    }
+
+    /** {@code POST /api/v2/traces/cause}, with a trace in OTLP as JSON or protobuf. */
+    HttpResponse ofSent(ServiceRequestContext ctx, HttpRequest request) throws ApiException {
+        if (request.method() != HttpMethod.POST) {
+            return ApiHandler.text(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
+        }
+        MediaType type = request.contentType();
+        ctx.setMaxRequestLength(0);
+        try (RequestBody body = RequestBody.collect(ctx, request, bodies, maxBodyBytes).join()) {
+            TraceDetails details =
+                    TraceColumns.detailsOf(
+                            type != null && type.isProtobuf()
+                                    ? Arrays.copyOf(body.bytes(), body.length())
+                                    : OtlpJson.toProtobuf(body.bytes(), 0, body.length()));
+            return ResponseFormat.of(request.headers()).response(details.toProto());
+        } catch (OtlpException e) {
+            throw ApiException.badRequest("expected a trace in OTLP: " + e.getMessage());
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof RequestException refusal) {
+                throw new ApiException(
+                        HttpStatus.valueOf(refusal.httpStatus()), refusal.getMessage());
+            }
+            throw ApiException.badRequest("the request ended before its body was complete");
+        }
+    }
+}
