@@ -109,7 +109,11 @@ final class ServerApi implements AutoCloseable {
     /** The JSON of a tenant's query; fails if it is partial. */
     JsonNode query(String tenant, String path, String query, long startSeconds, long endSeconds)
             throws IOException, InterruptedException {
-        String uri = path + "?" + question(query, startSeconds, endSeconds);
+        return query(tenant, path + "?" + question(query, startSeconds, endSeconds));
+    }
+
+    /** The JSON of a tenant's request; fails if it is partial. */
+    JsonNode query(String tenant, String uri) throws IOException, InterruptedException {
         HttpResponse<byte[]> response = send(get(tenant, uri, JSON));
         if (response.statusCode() != 200) {
             throw failure(response, uri + " of " + tenant);

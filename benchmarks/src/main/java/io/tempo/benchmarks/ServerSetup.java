@@ -21,6 +21,17 @@ import java.util.stream.Stream;
  */
 record ServerSetup(List<String> command, Path folder, ServerApi api) implements AutoCloseable {
 
+    private static final String LOCAL_STORAGE =
+            """
+            storage:
+              trace:
+                backend: local
+                local:
+                  path: blocks
+            query_frontend:
+              query_end_cutoff: 0s
+            """;
+
     private static String yaml(int httpPort, int grpcPort, int otlpPort) {
         return """
         multitenancy_enabled: true
@@ -39,13 +50,6 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
         live_store:
           wal:
             path: live
-        storage:
-          trace:
-            backend: local
-            local:
-              path: blocks
-        query_frontend:
-          query_end_cutoff: 0s
         overrides:
           defaults:
             ingestion:
@@ -66,6 +70,16 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
      * @param program the server's command without a configuration: {@code java -jar tempo.jar}
      */
     static ServerSetup create(List<String> program, Path folder) throws IOException {
+        return create(program, folder, LOCAL_STORAGE);
+    }
+
+    /**
+     * Likewise, with other storage.
+     *
+     * @param storage YAML with the blocks {@code storage} and {@code query_frontend}
+     */
+    static ServerSetup create(List<String> program, Path folder, String storage)
+            throws IOException {
         Path yaml = Files.createDirectories(folder).resolve("tempo.yaml").toAbsolutePath();
         List<String> command = new ArrayList<>(absolute(program));
         command.add("-config.file=" + yaml);
@@ -73,7 +87,8 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
                 ServerSocket grpc = freePort();
                 ServerSocket otlp = freePort()) {
             Files.writeString(
-                    yaml, yaml(http.getLocalPort(), grpc.getLocalPort(), otlp.getLocalPort()));
+                    yaml,
+                    yaml(http.getLocalPort(), grpc.getLocalPort(), otlp.getLocalPort()) + storage);
             return new ServerSetup(command, folder, new ServerApi(uri(http), uri(otlp)));
         }
     }

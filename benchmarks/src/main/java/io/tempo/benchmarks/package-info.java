@@ -5,6 +5,6 @@
  * and traces by id ({@code TraceByIdBenchmark}) over a directory of blocks ({@code StoredBlocks}).
  * {@code ServerBenchmark} measures a whole server, this one or another with Tempo's API, or
  * compares two jars on all shapes of traffic. {@code Soak} checks that a server is steady for an
- * hour.
+ * hour. {@code BucketBenchmark} measures queries over days of traces in a slow bucket.
  */
 package io.tempo.benchmarks;

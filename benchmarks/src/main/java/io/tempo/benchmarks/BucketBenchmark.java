@@ -1,0 +1,232 @@
+package io.tempo.benchmarks;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+
+import io.tempo.core.otlp.OtlpException;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+
+/** Measures queries over days of traces in a bucket that answers late. Linux only. */
+@Command(
+        name = "BucketBenchmark",
+        description = {
+            "Writes days of traces, serves them as an S3 bucket that answers late, and asks a"
+                    + " server with Tempo's API each question twice, in a new process. Prints"
+                    + " seconds, the server's CPU seconds, and the reads and bytes of the bucket.",
+            "The data is kept in the folder and used again, with any indexes that a server added."
+        },
+        mixinStandardHelpOptions = true,
+        showDefaultValues = true,
+        sortOptions = false)
+public final class BucketBenchmark implements Callable<Integer> {
+
+    private static final Duration QUIET = Duration.ofMillis(500);
+
+    @Parameters(
+            paramLabel = "COMMAND",
+            arity = "0..*",
+            description = "the server's command after --, without -config.file; none to only write")
+    private List<String> command = List.of();
+
+    @Option(names = "--folder", required = true, description = "for the data and the server")
+    private Path folder;
+
+    @Option(names = "--spans", description = "of new data")
+    private long spans = 20_000_000;
+
+    @Option(names = "--blocks", description = "of new data")
+    private int blocks = 130;
+
+    @Option(names = "--days", description = "of new data")
+    private int days = 13;
+
+    @Option(names = "--delay", description = "milliseconds until the bucket answers")
+    private int delayMillis = 20;
+
+    @Option(names = "--settle", description = "first let a server work until it is idle")
+    private boolean settle;
+
+    @Option(names = "--warm-up", description = "rounds of questions on another tenant's blocks")
+    private int warmUpRounds;
+
+    @Option(names = "--one-process", description = "ask all questions of the same process")
+    private boolean oneProcess;
+
+    @Option(names = "--scan", description = "ask with index=false: no indexes, no result cache")
+    private boolean scan;
+
+    @Option(names = "--only", split = ",", description = "numbers of the questions to ask")
+    private List<Integer> only = List.of();
+
+    /** Runs the benchmark; {@code --help} lists the arguments. */
+    public static void main(String[] arguments) {
+        BenchmarkCommand.run(new BucketBenchmark(), arguments);
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException, OtlpException {
+        DaysOfTraces data = data();
+        if (command.isEmpty()) {
+            return 0;
+        }
+        try (SlowBucket bucket =
+                        new SlowBucket(folder.resolve("bucket"), Duration.ofMillis(delayMillis));
+                ServerSetup setup =
+                        ServerSetup.create(command, folder.resolve("server"), storage(bucket))) {
+            if (settle) {
+                try (MeasuredServer server = setup.start()) {
+                    server.awaitIdle();
+                    System.out.printf("settled with %.1f CPU seconds%n", server.stop());
+                }
+            }
+            new Measurement(data, bucket, setup).run();
+        }
+        return 0;
+    }
+
+    private DaysOfTraces data() throws IOException, OtlpException {
+        ObjectMapper json = new ObjectMapper();
+        Path description = folder.resolve("data.json");
+        if (!Files.exists(description)) {
+            DaysOfTraces data = DaysOfTraces.untilNow(days, blocks, spans);
+            System.out.printf("wrote %.0f MB%n", data.write(folder.resolve("bucket")) / 1e6);
+            json.writeValue(description.toFile(), data);
+        }
+        DaysOfTraces data = json.readValue(description.toFile(), DaysOfTraces.class);
+        System.out.printf(
+                "%,d spans of %d days in %d blocks%n", data.spans(), data.days(), data.blocks());
+        return data;
+    }
+
+    /** Blocks are neither merged nor deleted, so that every server gets the same. */
+    private static String storage(SlowBucket bucket) {
+        return """
+        storage:
+          trace:
+            backend: s3
+            wal:
+              path: wal
+            s3:
+              endpoint: 127.0.0.1:%d
+              bucket: %s
+              region: us-east-1
+              access_key: benchmark
+              secret_key: benchmark
+              insecure: true
+              forcepathstyle: true
+        query_frontend:
+          query_end_cutoff: 0s
+          search:
+            max_duration: 0s
+          metrics:
+            max_duration: 0s
+        backend_scheduler:
+          local_work_path: work
+          provider:
+            compaction:
+              compaction:
+                max_compaction_objects: 1
+        backend_worker:
+          compaction:
+            block_retention: 87600h
+        """
+                .formatted(bucket.port(), SlowBucket.NAME);
+    }
+
+    /** One run through the questions. */
+    private final class Measurement {
+
+        private final DaysOfTraces data;
+        private final SlowBucket bucket;
+        private final ServerSetup setup;
+        private final List<BucketQuestion> questions;
+
+        Measurement(DaysOfTraces data, SlowBucket bucket, ServerSetup setup) throws IOException {
+            this.data = data;
+            this.bucket = bucket;
+            this.setup = setup;
+            this.questions = BucketQuestion.all(data.needle());
+        }
+
+        void run() throws IOException, InterruptedException {
+            List<Integer> numbers =
+                    IntStream.rangeClosed(1, questions.size())
+                            .boxed()
+                            .filter(number -> only.isEmpty() || only.contains(number))
+                            .toList();
+            String columns = "      s     CPU  reads      MB";
+            System.out.printf("%-37s results | first%s | again%s%n", "", columns, columns);
+            if (oneProcess) {
+                inNewProcess(numbers);
+            } else {
+                for (int number : numbers) {
+                    inNewProcess(List.of(number));
+                }
+            }
+        }
+
+        private void inNewProcess(List<Integer> numbers) throws IOException, InterruptedException {
+            try (MeasuredServer server = setup.start()) {
+                for (int round = 0; round < warmUpRounds; round++) {
+                    for (int number : numbers) {
+                        // Odd rounds scan: a cached answer would warm nothing up.
+                        boolean usesIndex = !scan && round % 2 == 0;
+                        questions
+                                .get(number - 1)
+                                .ask(setup.api(), DaysOfTraces.WARM_UP_TENANT, data, usesIndex);
+                    }
+                }
+                for (int number : numbers) {
+                    BucketQuestion question = questions.get(number - 1);
+                    Cost first = measure(question, server);
+                    Cost again = measure(question, server);
+                    System.out.printf(
+                            "%2d %-34s %7d |      %s |      %s%n",
+                            number, question.name(), first.results, first.row(), again.row());
+                }
+                server.stop();
+            }
+        }
+
+        private Cost measure(BucketQuestion question, MeasuredServer server)
+                throws IOException, InterruptedException {
+            awaitQuietBucket();
+            double cpu = server.cpuSeconds();
+            long reads = bucket.reads();
+            long bytes = bucket.bytes();
+            long began = System.nanoTime();
+            int results = question.ask(setup.api(), DaysOfTraces.TENANT, data, !scan);
+            double seconds = (System.nanoTime() - began) / 1e9;
+            double cpuSeconds = server.cpuSeconds() - cpu;
+            // Reads that the answer did not wait for count too.
+            awaitQuietBucket();
+            return new Cost(
+                    results, seconds, cpuSeconds, bucket.reads() - reads, bucket.bytes() - bytes);
+        }
+
+        private void awaitQuietBucket() throws InterruptedException {
+            long before;
+            do {
+                before = bucket.reads();
+                Thread.sleep(QUIET.plusMillis(delayMillis));
+            } while (bucket.reads() != before);
+        }
+    }
+
+    private record Cost(int results, double seconds, double cpuSeconds, long reads, long bytes) {
+
+        String row() {
+            return "%7.2f %7.2f %6d %7.1f".formatted(seconds, cpuSeconds, reads, bytes / 1e6);
+        }
+    }
+}

@@ -1,0 +1,309 @@
+package io.tempo.benchmarks;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.Splitter;
+import com.google.common.xml.XmlEscapers;
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+
+import io.tempo.core.storage.LocalObjectStore;
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.ObjectStore;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URLDecoder;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Serves a folder as an S3 bucket on the loopback address, delays every answer, and counts
+ * requests. It checks no signatures, and a listing is always one page. Thread-safe.
+ */
+final class SlowBucket implements AutoCloseable {
+
+    static final String NAME = "traces";
+
+    private static final int BACKLOG = 1024;
+    private static final DateTimeFormatter HTTP_DATE =
+            DateTimeFormatter.ofPattern("EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ROOT)
+                    .withZone(ZoneOffset.UTC);
+
+    static {
+        System.setProperty("sun.net.httpserver.nodelay", "true");
+        System.setProperty("sun.net.httpserver.maxIdleConnections", Integer.toString(BACKLOG));
+    }
+
+    private final ObjectStore objects;
+    private final Duration delay;
+    private final HttpServer server;
+    private final Map<String, SortedMap<Integer, byte[]>> uploads = new ConcurrentHashMap<>();
+    private final LongAdder requests = new LongAdder();
+    private final LongAdder bytes = new LongAdder();
+
+    /** Serves on a free port. */
+    SlowBucket(Path folder, Duration delay) throws IOException {
+        this.objects = new LocalObjectStore(folder);
+        this.delay = delay;
+        server =
+                HttpServer.create(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), BACKLOG);
+        server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
+        server.createContext("/" + NAME, this::serve);
+        server.start();
+    }
+
+    int port() {
+        return server.getAddress().getPort();
+    }
+
+    /** Reads and listings so far. */
+    long reads() {
+        return requests.sum();
+    }
+
+    /** Bytes of objects that were read so far. */
+    long bytes() {
+        return bytes.sum();
+    }
+
+    private void serve(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            String key = key(exchange.getRequestURI().getPath());
+            Map<String, String> query = query(exchange.getRequestURI().getRawQuery());
+            Thread.sleep(delay);
+            try {
+                switch (exchange.getRequestMethod()) {
+                    case "GET", "HEAD" -> {
+                        requests.increment();
+                        if (key.isEmpty()) {
+                            list(exchange, query);
+                        } else {
+                            read(exchange, key);
+                        }
+                    }
+                    case "PUT" -> put(exchange, key, query);
+                    case "POST" -> beginOrCompleteUpload(exchange, key, query.get("uploadId"));
+                    case "DELETE" -> delete(exchange, key, query.get("uploadId"));
+                    default -> refuse(exchange, 501, "NotImplemented");
+                }
+            } catch (NoSuchObjectException e) {
+                refuse(exchange, 404, "NoSuchKey");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static String key(String bucketAndKey) {
+        return bucketAndKey.replaceFirst("^/?" + NAME + "/?", "");
+    }
+
+    private static Map<String, String> query(String raw) {
+        Map<String, String> query = new HashMap<>();
+        for (String pair : Splitter.on('&').split(raw == null ? "" : raw)) {
+            List<String> parts = Splitter.on('=').limit(2).splitToList(pair);
+            query.put(
+                    parts.getFirst(),
+                    parts.size() == 1 ? "" : URLDecoder.decode(parts.get(1), UTF_8));
+        }
+        return query;
+    }
+
+    private void read(HttpExchange exchange, String key) throws IOException {
+        ObjectInfo object = objects.stat(key);
+        Headers headers = exchange.getResponseHeaders();
+        headers.set("ETag", etag(object));
+        headers.set("Last-Modified", HTTP_DATE.format(object.modified()));
+        if (exchange.getRequestMethod().equals("HEAD")) {
+            headers.set("Content-Length", Long.toString(object.size()));
+            exchange.sendResponseHeaders(200, -1);
+            return;
+        }
+        String range = exchange.getRequestHeaders().getFirst("Range");
+        long from = 0;
+        long last = object.size() - 1;
+        if (range != null) {
+            List<String> ends = Splitter.on('-').splitToList(range.substring("bytes=".length()));
+            from = Long.parseLong(ends.get(0));
+            last = ends.get(1).isEmpty() ? last : Math.min(last, Long.parseLong(ends.get(1)));
+            headers.set("Content-Range", "bytes " + from + "-" + last + "/" + object.size());
+        }
+        int length = Math.toIntExact(last + 1 - from);
+        ByteBuffer content = objects.open(key, object.size()).read(from, length);
+        bytes.add(length);
+        exchange.sendResponseHeaders(range == null ? 200 : 206, length == 0 ? -1 : length);
+        exchange.getResponseBody().write(content.array(), content.arrayOffset(), length);
+    }
+
+    private void list(HttpExchange exchange, Map<String, String> query) throws IOException {
+        if (query.containsKey("location")) {
+            answer(exchange, 200, element("LocationConstraint", ""));
+            return;
+        }
+        String prefix = query.getOrDefault("prefix", "");
+        String folder = prefix.substring(0, prefix.lastIndexOf('/') + 1);
+        String after = query.getOrDefault("start-after", query.getOrDefault("marker", ""));
+        boolean delimited = !query.getOrDefault("delimiter", "").isEmpty();
+        StringBuilder found = new StringBuilder(element("IsTruncated", "false"));
+        String lastFolder = "";
+        for (ObjectInfo object : objects.list(folder)) {
+            String key = object.key();
+            if (!key.startsWith(prefix) || key.compareTo(after) <= 0) {
+                continue;
+            }
+            int slash = delimited ? key.indexOf('/', prefix.length()) : -1;
+            if (slash < 0) {
+                found.append(element("Contents", describe(object)));
+            } else if (!key.substring(0, slash + 1).equals(lastFolder)) {
+                lastFolder = key.substring(0, slash + 1);
+                found.append(element("CommonPrefixes", text("Prefix", lastFolder)));
+            }
+        }
+        answer(exchange, 200, element("ListBucketResult", found.toString()));
+    }
+
+    private static String describe(ObjectInfo object) {
+        return text("Key", object.key())
+                + text("Size", object.size())
+                + text("ETag", etag(object))
+                + text("LastModified", object.modified().truncatedTo(ChronoUnit.MILLIS));
+    }
+
+    private void put(HttpExchange exchange, String key, Map<String, String> query)
+            throws IOException {
+        String source = exchange.getRequestHeaders().getFirst("x-amz-copy-source");
+        if (query.containsKey("uploadId")) {
+            String part = query.get("partNumber");
+            uploads.get(query.get("uploadId")).put(Integer.valueOf(part), body(exchange));
+            exchange.getResponseHeaders().set("ETag", '"' + part + '"');
+            exchange.sendResponseHeaders(200, -1);
+        } else if (source != null) {
+            byte[] content = objects.get(key(URLDecoder.decode(source, UTF_8)));
+            write(exchange, key, content, "CopyObjectResult");
+        } else {
+            write(exchange, key, body(exchange), "");
+        }
+    }
+
+    private void beginOrCompleteUpload(HttpExchange exchange, String key, String upload)
+            throws IOException {
+        if (upload == null) {
+            String id = UUID.randomUUID().toString();
+            uploads.put(id, new ConcurrentSkipListMap<>());
+            answer(exchange, 200, element("InitiateMultipartUploadResult", text("UploadId", id)));
+            return;
+        }
+        ByteArrayOutputStream content = new ByteArrayOutputStream();
+        uploads.remove(upload).values().forEach(content::writeBytes);
+        write(exchange, key, content.toByteArray(), "CompleteMultipartUploadResult");
+    }
+
+    /** Writes an object if the request's conditions hold; without a result the body is empty. */
+    private synchronized void write(
+            HttpExchange exchange, String key, byte[] content, String result) throws IOException {
+        Headers request = exchange.getRequestHeaders();
+        String current = currentEtag(key);
+        String expected = request.getFirst("If-Match");
+        if ((request.containsKey("If-None-Match") && !current.isEmpty())
+                || (expected != null && !expected.equals(current))) {
+            refuse(exchange, 412, "PreconditionFailed");
+            return;
+        }
+        objects.put(key, content);
+        ObjectInfo object = objects.stat(key);
+        exchange.getResponseHeaders().set("ETag", etag(object));
+        String body = element(result, text("Bucket", NAME) + describe(object));
+        answer(exchange, 200, result.isEmpty() ? "" : body);
+    }
+
+    private String currentEtag(String key) throws IOException {
+        try {
+            return etag(objects.stat(key));
+        } catch (NoSuchObjectException e) {
+            return "";
+        }
+    }
+
+    private void delete(HttpExchange exchange, String key, String upload) throws IOException {
+        if (upload == null) {
+            objects.delete(key);
+        } else {
+            uploads.remove(upload);
+        }
+        exchange.sendResponseHeaders(204, -1);
+    }
+
+    /** The content of a request, also if it comes in signed chunks ("aws-chunked"). */
+    private static byte[] body(HttpExchange exchange) throws IOException {
+        InputStream in = exchange.getRequestBody();
+        if (!exchange.getRequestHeaders().containsKey("x-amz-decoded-content-length")) {
+            return in.readAllBytes();
+        }
+        ByteArrayOutputStream content = new ByteArrayOutputStream();
+        for (int size = chunkSize(in); size > 0; size = chunkSize(in)) {
+            content.writeBytes(in.readNBytes(size));
+            in.skipNBytes("\r\n".length());
+        }
+        return content.toByteArray();
+    }
+
+    private static int chunkSize(InputStream in) throws IOException {
+        StringBuilder line = new StringBuilder();
+        for (int c = in.read(); c >= 0 && c != '\n'; c = in.read()) {
+            line.append((char) c);
+        }
+        return Integer.parseInt(line.toString().replaceFirst("(?s)[;\r].*", ""), 16);
+    }
+
+    private static String etag(ObjectInfo object) {
+        long nanos = Instant.EPOCH.until(object.modified(), ChronoUnit.NANOS);
+        return "\"%x-%x\"".formatted(nanos, object.size());
+    }
+
+    private static String element(String name, String content) {
+        return "<" + name + ">" + content + "</" + name + ">";
+    }
+
+    private static String text(String name, Object value) {
+        return element(name, XmlEscapers.xmlContentEscaper().escape(value.toString()));
+    }
+
+    private static void refuse(HttpExchange exchange, int status, String code) throws IOException {
+        answer(exchange, status, element("Error", text("Code", code) + text("Message", code)));
+    }
+
+    private static void answer(HttpExchange exchange, int status, String xml) throws IOException {
+        byte[] body =
+                exchange.getRequestMethod().equals("HEAD") ? new byte[0] : xml.getBytes(UTF_8);
+        exchange.sendResponseHeaders(status, body.length == 0 ? -1 : body.length);
+        exchange.getResponseBody().write(body);
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+        objects.close();
+    }
+}
