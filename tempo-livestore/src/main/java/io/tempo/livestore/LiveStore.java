@@ -382,7 +382,8 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             metrics.blocksFlushed.increment();
             metrics.flushSize.record(block.meta().size());
             metrics.flushDuration.record(System.nanoTime() - start, TimeUnit.NANOSECONDS);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
+            // Any failure must end in postpone(), or the block stays claimed and is never retried.
             if (tasks.isClosed()) {
                 LOG.info("Block {} will be copied to object storage after the next start", id);
                 return;

@@ -365,6 +365,25 @@ class CrashTest {
     }
 
     @Test
+    void anUploadThatRunsOutOfMemoryIsRetried() throws Exception {
+        try (LiveStoreKit kit = new LiveStoreKit(directory).start()) {
+            kit.push(Requests.trace(1, 1, 5, kit.clock.instant()));
+            kit.objects.failWhen(
+                    (operation, key) -> {
+                        throw new OutOfMemoryError("simulated");
+                    });
+            kit.pass(Duration.ofMinutes(1));
+            assertThat(kit.parts()).isEqualTo("B");
+
+            kit.objects.heal();
+            kit.pass(Duration.ofMinutes(3));
+
+            assertThat(kit.backend.list(TENANT).live()).hasSize(1);
+            assertThat(kit.store.unstored(TENANT)).isEmpty();
+        }
+    }
+
+    @Test
     void aDamagedLocalBlockIsSetAsideAndTheOthersServe() throws Exception {
         LiveStoreKit kit = new LiveStoreKit(directory).start();
         kit.push(Requests.trace(1, 1, 5, kit.clock.instant()));
