@@ -3,7 +3,6 @@ package io.tempo.livestore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.ingest.LiveTraces;
-import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.livestore.bucketlog.BucketLog;
@@ -12,8 +11,6 @@ import io.tempo.livestore.bucketlog.LogRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -35,28 +32,8 @@ record BucketSegmentLog(BucketLog log, TenantId tenant, UUID storedBlock) implem
     /** Gives the heads of a tenant their logs. */
     record Heads(BucketLog log, TenantId tenant) implements Source {
         @Override
-        public int checksum(SpanBatch batch) {
-            return 0;
-        }
-
-        @Override
         public SegmentLog begin(UUID blockId, Instant now) {
             return new BucketSegmentLog(log, tenant, blockId);
-        }
-
-        @Override
-        public boolean takesOverFrom(SegmentLog other) {
-            return true;
-        }
-
-        @Override
-        public long largeTraceBytes(long mostBytes) {
-            return Long.MAX_VALUE;
-        }
-
-        @Override
-        public Optional<Section> section() {
-            return Optional.empty();
         }
     }
 
@@ -95,22 +72,5 @@ record BucketSegmentLog(BucketLog log, TenantId tenant, UUID storedBlock) implem
 
     private void append(byte type, byte[] details, ByteBuffer body) {
         log.append(new LogRecord(tenant, storedBlock, type, ByteBuffer.wrap(details), body));
-    }
-
-    @Override
-    public void sync(long position) {}
-
-    @Override
-    public void sync() {}
-
-    @Override
-    public void close() {}
-
-    @Override
-    public void finished(LiveTenant liveTenant, Set<UUID> carriedFrom) {}
-
-    @Override
-    public Optional<Section> section() {
-        return Optional.empty();
     }
 }

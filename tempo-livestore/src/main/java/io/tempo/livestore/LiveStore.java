@@ -51,10 +51,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
 
     private final LiveStoreSettings settings;
 
-    /** For a live store without a backend. */
-    private static final long LOCAL_COLUMN_CACHE_BYTES = 64 << 20;
-
-    private final Optional<Backend> backend;
+    private final Backend backend;
     private final LiveContext context;
     private final LocalBlocks.ObjectStores localObjects;
     private final TaskQueue tasks;
@@ -94,33 +91,20 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         }
     }
 
-    /**
-     * @param backend where finished blocks are copied to; empty if others make the blocks, and
-     *     those here only serve queries
-     */
+    /** The live store of a single process. */
     public LiveStore(
             LiveStoreSettings settings,
             TenantPolicy policy,
-            Optional<Backend> backend,
+            Backend backend,
             Clock clock,
             MeterRegistry registry) {
-        this(settings, policy, backend, clock, registry, Seams.real(settings, true));
+        this(settings, policy, backend, clock, registry, Seams.real(settings, true), new Sharing.Alone());
     }
 
     LiveStore(
             LiveStoreSettings settings,
             TenantPolicy policy,
-            Optional<Backend> backend,
-            Clock clock,
-            MeterRegistry registry,
-            Seams seams) {
-        this(settings, policy, backend, clock, registry, seams, Sharing.NONE);
-    }
-
-    LiveStore(
-            LiveStoreSettings settings,
-            TenantPolicy policy,
-            Optional<Backend> backend,
+            Backend backend,
             Clock clock,
             MeterRegistry registry,
             Seams seams,
@@ -170,13 +154,12 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         return context.memory();
     }
 
-    // ---- start ----
-
-    /** Local blocks and those of the backend share a cache: they are asked by the same queries. */
-    private ColumnCache columnCache() {
-        return backend.map(to -> to.store().columns())
-                .orElseGet(() -> new ColumnCache(LOCAL_COLUMN_CACHE_BYTES));
+    /** Unregisters the gauges, so that another store can register its own. */
+    void removeGauges() {
+        context.metrics().removeGauges();
     }
+
+    // ---- start ----
 
     /**
      * Brings back what an earlier process left, then takes requests.
@@ -186,7 +169,9 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
      */
     public synchronized void start() throws IOException {
         directoryLock = DirectoryLock.take("live_store.wal.path", settings.walPath());
-        blocks = new LocalBlocks(settings, context.policy(), localObjects, columnCache());
+        // Local and stored blocks share a cache, since the same queries read them.
+        ColumnCache columns = backend.store().columns();
+        blocks = new LocalBlocks(settings, context.policy(), localObjects, columns);
         completer = new SegmentCompleter(context, blocks, tasks, this::completed);
         Recovery started = new Recovery(context, blocks, tenants, finishedLogs);
         started.begin();
@@ -325,7 +310,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         }
         submitDue();
         tenants.discardEmpty();
-        backend.ifPresent(to -> capacity.count(to.list()));
+        capacity.count(backend.list());
         capacity.logRefusals();
     }
 
@@ -352,16 +337,14 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     private void submitDue(LiveTenant tenant) {
         completer.submitDue(tenant);
         Instant now = context.clock().instant();
-        if (backend.isPresent()) {
-            for (LocalBlock block : tenant.blocks().all()) {
-                if (!tenant.blocks().isCopied(block) && block.retry.claim(now)) {
-                    tasks.submit(block.isSmall(), () -> copy(backend.get(), tenant, block));
-                }
+        for (LocalBlock block : tenant.blocks().all()) {
+            if (!tenant.blocks().isCopied(block) && block.retry.claim(now)) {
+                tasks.submit(block.isSmall(), () -> copy(tenant, block));
             }
         }
     }
 
-    private void copy(Backend to, LiveTenant tenant, LocalBlock block) {
+    private void copy(LiveTenant tenant, LocalBlock block) {
         LiveStoreMetrics metrics = context.metrics();
         if (block.retry.failures() > 0) {
             metrics.flushRetries.increment();
@@ -369,13 +352,13 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         UUID id = block.blockId();
         long start = System.nanoTime();
         try {
-            to.store()
+            backend.store()
                     .copyFrom(
                             blocks.folder(tenant.id(), id),
                             tenant.id(),
                             id,
                             () -> sharing.commit(tenant.id(), block.meta()));
-            to.list().add(tenant.id(), block.meta());
+            backend.list().add(tenant.id(), block.meta());
             Instant now = context.clock().instant();
             blocks.markFlushed(tenant.id(), id, now);
             tenant.blocks().copied(block, now);
@@ -413,7 +396,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             tenant.blocks().all().forEach(block -> completed.add(block.completedAt));
         }
         int surplus = completed.size() - settings.maxLocalBlocks();
-        if (surplus <= 0 || backend.isEmpty()) {
+        if (surplus <= 0) {
             return oldest;
         }
         Collections.sort(completed);
@@ -422,8 +405,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
 
     private void letGo(LiveTenant tenant, Predicate<LocalBlock> due, Instant now) {
         for (LocalBlock block : tenant.blocks().all()) {
-            boolean free = backend.isEmpty() || tenant.blocks().isCopied(block);
-            if (!free || !due.test(block)) {
+            if (!tenant.blocks().isCopied(block) || !due.test(block)) {
                 continue;
             }
             try {
@@ -545,7 +527,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                 closeLog(segment);
             }
             HeldBlocks left = tenant.blocks();
-            done &= backend.isEmpty() || left.all().stream().allMatch(left::isCopied);
+            done &= left.all().stream().allMatch(left::isCopied);
         }
         return done;
     }

@@ -44,6 +44,7 @@ final class LiveStoreMetrics {
     private final Counter waitingForMemory;
 
     private final Map<TenantId, OfTenant> tenants = new HashMap<>();
+    private final List<Meter> gauges = new ArrayList<>();
 
     /** What is counted for one tenant, in all stores of the process. */
     static final class OfTenant {
@@ -171,8 +172,14 @@ final class LiveStoreMetrics {
         }
     }
 
-    private void gauge(String name, Supplier<Number> value) {
-        Gauge.builder(name, value).strongReference(true).register(registry);
+    /** Unregisters all gauges, which refer to one store; the counters stay. */
+    synchronized void removeGauges() {
+        gauges.forEach(registry::remove);
+        tenants.values().forEach(tenant -> tenant.gauges.forEach(registry::remove));
+    }
+
+    private synchronized void gauge(String name, Supplier<Number> value) {
+        gauges.add(Gauge.builder(name, value).strongReference(true).register(registry));
     }
 
     private Counter counter(String name) {

@@ -184,8 +184,7 @@ record LogTakeover(
         if (isPublished(tenant, id)) {
             return Optional.empty(); // Its commit was in a lost object.
         }
-        // The segment is never queried or appended to, so it needs no log.
-        Segment segment = new Segment(UUID.randomUUID(), Instant.EPOCH, null);
+        Segment segment = new Segment(UUID.randomUUID(), Instant.EPOCH, new SegmentLog.Sealed(id));
         try {
             replay(id, index, segment);
             return segment.isEmpty() ? Optional.empty() : Optional.of(upload(tenant, segment, id));

@@ -1,7 +1,6 @@
 package io.tempo.livestore;
 
 import io.tempo.core.ingest.LiveTraces;
-import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.livestore.wal.WalFile;
@@ -10,7 +9,6 @@ import io.tempo.livestore.wal.WalWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
@@ -55,21 +53,6 @@ final class OwnLog implements SegmentLog {
         public SegmentLog begin(UUID blockId, Instant now) throws IOException {
             WalWriter writer = WalWriter.create(files, directory, blockId, tenant, now);
             return new OwnLog(blockId, writer.path(), writer, finished);
-        }
-
-        @Override
-        public boolean takesOverFrom(SegmentLog log) {
-            return true;
-        }
-
-        @Override
-        public long largeTraceBytes(long mostBytes) {
-            return Long.MAX_VALUE;
-        }
-
-        @Override
-        public Optional<Section> section() {
-            return Optional.empty();
         }
     }
 
@@ -132,11 +115,6 @@ final class OwnLog implements SegmentLog {
     @Override
     public UUID storedBlock() {
         return blockId;
-    }
-
-    @Override
-    public Optional<Section> section() {
-        return Optional.empty();
     }
 
     @Override

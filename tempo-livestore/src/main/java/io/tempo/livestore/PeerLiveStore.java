@@ -1,7 +1,6 @@
 package io.tempo.livestore;
 
 import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.PeersConfig;
@@ -137,7 +136,9 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         LiveStore store =
                 create(
                         inBucket ? settings.withWalPath(directory(id)) : settings,
-                        new Sharing(options.keptAfterCopy, log),
+                        inBucket
+                                ? new Sharing.LogInBucket(options.keptAfterCopy, log.get())
+                                : new Sharing.LocalLog(options.keptAfterCopy),
                         metrics);
         try {
             store.start();
@@ -154,7 +155,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         return new LiveStore(
                 where,
                 policy,
-                Optional.of(backend),
+                backend,
                 clock,
                 registry,
                 LiveStore.Seams.real(where, options.timers),
@@ -169,7 +170,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     private void flushLocalLog() throws IOException {
         // A log that does not fit into memory takes several rounds.
         for (int round = 0; round < LEFTOVER_ROUNDS; round++) {
-            LiveStore local = create(settings, Sharing.NONE, new SimpleMeterRegistry());
+            LiveStore local = create(settings, new Sharing.Alone(), new SimpleMeterRegistry());
             try {
                 local.start();
                 if (local.stop(Duration.ofMinutes(1))) {
@@ -187,11 +188,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
 
     private void discard(Incarnation fenced) throws IOException {
         fenced.store.abandon();
-        // Gauges refer to the old store; the next one registers them again.
-        metrics.getMeters().stream()
-                .filter(meter -> meter instanceof Gauge)
-                .filter(meter -> meter.getId().getName().startsWith("tempo_live_store_"))
-                .forEach(metrics::remove);
+        fenced.store.removeGauges();
         FileTrees.delete(directory(fenced.id));
     }
 

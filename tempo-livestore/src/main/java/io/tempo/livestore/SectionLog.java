@@ -7,7 +7,6 @@ import io.tempo.core.otlp.SpanBatch;
 
 import java.time.Instant;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -35,11 +34,6 @@ record SectionLog(Section of, UUID storedBlock) implements SegmentLog, SegmentLo
     }
 
     // ---- as the source of logs ----
-
-    @Override
-    public int checksum(SpanBatch batch) {
-        return 0;
-    }
 
     @Override
     public SegmentLog begin(UUID blockId, Instant now) {
@@ -71,16 +65,4 @@ record SectionLog(Section of, UUID storedBlock) implements SegmentLog, SegmentLo
 
     @Override
     public void append(SegmentRecord.Carried from, SpanBatch batch, int checksum) {}
-
-    @Override
-    public void sync(long position) {}
-
-    @Override
-    public void sync() {}
-
-    @Override
-    public void close() {}
-
-    @Override
-    public void finished(LiveTenant tenant, Set<UUID> carriedFrom) {}
 }

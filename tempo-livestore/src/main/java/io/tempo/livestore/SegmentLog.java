@@ -13,15 +13,18 @@ import java.util.UUID;
 /**
  * The durable copy of a segment's spans until they are in a block: the segment's own write-ahead
  * log, its records in the log in the bucket, or a section of the span log. Appends are guarded by
- * the tenant's lock; all else is thread-safe.
+ * the tenant's lock; all else is thread-safe. Only an {@link OwnLog} has a file to sync, close and
+ * delete.
  */
-sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog {
+sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog, SegmentLog.Sealed {
 
     /** Gives the heads of one tenant their logs. Thread-safe. */
     sealed interface Source permits OwnLog.Files, SectionLog, BucketSegmentLog.Heads {
 
         /** A request's checksum for the log. It is slow, so compute it outside locks. */
-        int checksum(SpanBatch batch);
+        default int checksum(SpanBatch batch) {
+            return 0;
+        }
 
         /**
          * The log of a new head.
@@ -31,17 +34,23 @@ sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog {
         SegmentLog begin(UUID blockId, Instant now) throws IOException;
 
         /** Whether traces may move from a segment with this log into the next head. */
-        boolean takesOverFrom(SegmentLog log);
+        default boolean takesOverFrom(SegmentLog log) {
+            return true;
+        }
 
         /**
          * The size in bytes from which an idle trace is remembered.
          *
          * @param mostBytes that a trace may have; 0 for no limit
          */
-        long largeTraceBytes(long mostBytes);
+        default long largeTraceBytes(long mostBytes) {
+            return Long.MAX_VALUE;
+        }
 
         /** The section being read; empty without Kafka. */
-        Optional<Section> section();
+        default Optional<Section> section() {
+            return Optional.empty();
+        }
     }
 
     /**
@@ -63,24 +72,44 @@ sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog {
     void append(SegmentRecord.Carried from, SpanBatch batch, int checksum) throws IOException;
 
     /** Returns when everything before a position is safe from a power cut. */
-    void sync(long position) throws IOException;
+    default void sync(long position) throws IOException {}
 
     /** Returns when everything that was appended is safe from a power cut. */
-    void sync() throws IOException;
+    default void sync() throws IOException {}
 
     /** Closes the file without deleting it. */
-    void close() throws IOException;
+    default void close() throws IOException {}
 
     /**
      * The segment is a block, or all its traces were carried over: the log is no longer needed.
      *
      * @param carriedFrom segments that traces were carried over from, which may still need it
      */
-    void finished(LiveTenant tenant, Set<UUID> carriedFrom) throws IOException;
+    default void finished(LiveTenant tenant, Set<UUID> carriedFrom) throws IOException {}
 
     /** The block in object storage that the spans will be in. */
     UUID storedBlock();
 
+    /** The sealed log of another incarnation, from which a takeover rebuilds a segment. */
+    record Sealed(UUID storedBlock) implements SegmentLog {
+        @Override
+        public long append(
+                SpanBatch batch,
+                int checksum,
+                LiveTraces.Admission admission,
+                TenantPolicy.Limits limits,
+                long nowMillis) {
+            throw new IllegalStateException("the log is sealed");
+        }
+
+        @Override
+        public void append(SegmentRecord.Carried from, SpanBatch batch, int checksum) {
+            throw new IllegalStateException("the log is sealed");
+        }
+    }
+
     /** The section that the spans belong to; empty without Kafka. */
-    Optional<Section> section();
+    default Optional<Section> section() {
+        return Optional.empty();
+    }
 }

@@ -8,55 +8,77 @@ import io.tempo.livestore.bucketlog.BucketLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Optional;
 
-/**
- * How a live store differs when other instances query it.
- *
- * @param keptAfterCopy a block stays at least this long after its copy, until all have listed it
- * @param log takes the place of the local write-ahead log
- */
-record Sharing(Duration keptAfterCopy, Optional<BucketLog> log) {
+/** Whether other instances query a live store, and where its log is. */
+sealed interface Sharing {
 
-    /** A single process. */
-    static final Sharing NONE = new Sharing(Duration.ZERO, Optional.empty());
-
-    /** Allows for clocks that differ. */
-    private static final Duration NAMED = RecentPartitions.KEPT_AT_MOST.minusHours(1);
-
-    /**
-     * Whether a redaction deletes a local block. All instances have listed the blocks since {@code
-     * storedAt}, but may not know one that was copied later; it has only later spans.
-     */
-    boolean purges(LocalBlock block, Instant storedAt) {
-        Instant since = keptAfterCopy.isZero() ? block.completedAt : block.copiedAt;
-        return since != null && !since.isAfter(storedAt);
-    }
-
-    /** Where the heads of a tenant are logged. */
-    SegmentLog.Source logs(TenantId tenant, SegmentLog.Source local) {
-        return log.isPresent() ? new BucketSegmentLog.Heads(log.get(), tenant) : local;
-    }
-
-    /** Called when a block's files are copied; its meta is published only if this returns. */
-    void commit(TenantId tenant, BlockMeta meta) throws IOException {
-        if (log.isPresent()) {
-            new BucketSegmentLog(log.get(), tenant, meta.blockId()).commit(meta);
-        }
-    }
+    /** Whether a redaction deletes a local block; its spans were all stored at {@code storedAt}. */
+    boolean purges(LocalBlock block, Instant storedAt);
 
     /**
      * Whether a copied block is released now.
      *
      * @param oldest a single process releases the blocks that were completed before this
      */
-    boolean releases(LocalBlock block, Instant oldest, Instant now) {
-        boolean expired = block.completedAt.isBefore(oldest);
-        if (keptAfterCopy.isZero()) {
-            return expired;
+    boolean releases(LocalBlock block, Instant oldest, Instant now);
+
+    /** Where the heads of a tenant are logged. */
+    default SegmentLog.Source logs(TenantId tenant, SegmentLog.Source local) {
+        return local;
+    }
+
+    /** Called when a block's files are copied; its meta is published only if this returns. */
+    default void commit(TenantId tenant, BlockMeta meta) throws IOException {}
+
+    /** A single process. */
+    record Alone() implements Sharing {
+        @Override
+        public boolean purges(LocalBlock block, Instant storedAt) {
+            return !block.completedAt.isAfter(storedAt);
         }
-        // Queries do not name old blocks as stored, and would count their spans twice.
-        return block.meta().endTime().isBefore(now.minus(NAMED))
-                || (expired && block.copiedAt.isBefore(now.minus(keptAfterCopy)));
+
+        @Override
+        public boolean releases(LocalBlock block, Instant oldest, Instant now) {
+            return block.completedAt.isBefore(oldest);
+        }
+    }
+
+    /** An instance among peers. */
+    sealed interface AmongPeers extends Sharing {
+        /** Allows for clocks that differ. */
+        Duration NAMED = RecentPartitions.KEPT_AT_MOST.minusHours(1);
+
+        /** A block stays at least this long after its copy, until all instances have listed it. */
+        Duration keptAfterCopy();
+
+        /** Others may not know a block that was copied later; it has only later spans. */
+        @Override
+        default boolean purges(LocalBlock block, Instant storedAt) {
+            return block.copiedAt != null && !block.copiedAt.isAfter(storedAt);
+        }
+
+        @Override
+        default boolean releases(LocalBlock block, Instant oldest, Instant now) {
+            // Queries do not name old blocks as stored, and would count their spans twice.
+            return block.meta().endTime().isBefore(now.minus(NAMED))
+                    || (block.completedAt.isBefore(oldest)
+                            && block.copiedAt.isBefore(now.minus(keptAfterCopy())));
+        }
+    }
+
+    /** {@code peers.log: local}. */
+    record LocalLog(Duration keptAfterCopy) implements AmongPeers {}
+
+    /** {@code peers.log: bucket}. */
+    record LogInBucket(Duration keptAfterCopy, BucketLog log) implements AmongPeers {
+        @Override
+        public SegmentLog.Source logs(TenantId tenant, SegmentLog.Source local) {
+            return new BucketSegmentLog.Heads(log, tenant);
+        }
+
+        @Override
+        public void commit(TenantId tenant, BlockMeta meta) throws IOException {
+            new BucketSegmentLog(log, tenant, meta.blockId()).commit(meta);
+        }
     }
 }

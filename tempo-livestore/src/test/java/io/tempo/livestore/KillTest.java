@@ -35,7 +35,6 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
@@ -167,7 +166,7 @@ class KillTest {
                     new LiveStore(
                             settings,
                             TenantPolicy.of(TenantPolicy.Limits.NONE, DedicatedColumns.DEFAULTS),
-                            Optional.of(new LiveStore.Backend(backend, list)),
+                            new LiveStore.Backend(backend, list),
                             Clock.systemUTC(),
                             registry);
         }

@@ -40,7 +40,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
@@ -110,10 +109,11 @@ public final class LiveStoreKit implements AutoCloseable {
                 new LiveStore(
                         settings,
                         policy,
-                        Optional.of(new LiveStore.Backend(backend, list)),
+                        new LiveStore.Backend(backend, list),
                         clock,
                         registry,
-                        new LiveStore.Seams(walFiles, this::localObjects, usableDiskBytes, false));
+                        new LiveStore.Seams(walFiles, this::localObjects, usableDiskBytes, false),
+                        new Sharing.Alone());
         store.start();
         return this;
     }

@@ -12,7 +12,6 @@ import io.tempo.querier.frontend.LocalWorkers;
 import io.tempo.querier.frontend.RecentSource;
 
 import java.io.IOException;
-import java.util.Optional;
 
 /** The recent data of a process without peers: one live store, called directly. */
 final class SingleProcessParts implements RecentParts {
@@ -23,12 +22,7 @@ final class SingleProcessParts implements RecentParts {
     SingleProcessParts(Shell shell, LiveStoreSettings settings, LiveStore.Backend backend)
             throws IOException {
         liveStore =
-                new LiveStore(
-                        settings,
-                        shell.tenants(),
-                        Optional.of(backend),
-                        shell.clock(),
-                        shell.metrics());
+                new LiveStore(settings, shell.tenants(), backend, shell.clock(), shell.metrics());
         FrontendMetrics metrics = new FrontendMetrics(shell.metrics());
         JobQueue queue =
                 new JobQueue(shell.config().queryFrontend().maxOutstandingPerTenant(), metrics);
