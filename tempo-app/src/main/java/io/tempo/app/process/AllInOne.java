@@ -1,5 +1,6 @@
 package io.tempo.app.process;
 
+import io.tempo.app.peers.SecondWriterCheck;
 import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.backend.scheduler.RetentionPolicy;
 import io.tempo.core.config.Config;
@@ -55,7 +56,7 @@ final class AllInOne implements Composition {
         if (!peers) {
             shell.serving(
                     "second-writer-check",
-                    new SecondWriter(store.objects(), BlockCare.name(), scheduler::isActive));
+                    new SecondWriterCheck(store.objects(), BlockCare.name(), scheduler::isActive));
         }
         // The next start does what the worker has begun: this end must not wait for it.
         shell.intake(

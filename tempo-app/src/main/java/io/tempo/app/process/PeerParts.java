@@ -1,6 +1,10 @@
 package io.tempo.app.process;
 
 import io.micrometer.core.instrument.Gauge;
+import io.tempo.app.peers.PeerDirectory;
+import io.tempo.app.peers.PeerSpans;
+import io.tempo.app.peers.PeerTasks;
+import io.tempo.app.peers.PeersPage;
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.core.config.Config;
 import io.tempo.core.ingest.SpanSink;
@@ -167,7 +171,7 @@ final class PeerParts implements RecentParts {
 
     @Override
     public RecentSpans recentSpans() {
-        return new PeerSpans(peer, store);
+        return new PeerSpans(peer, store, LiveSpans::new);
     }
 
     @Override

@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.peers;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -14,11 +14,11 @@ import io.tempo.core.server.StatusPage;
 import java.util.Locale;
 
 /** {@code /status/peers}: the instances that this one knows. */
-final class PeersPage {
+public final class PeersPage {
 
     private PeersPage() {}
 
-    static StatusPage of(Peer peer, PeerClient client) {
+    public static StatusPage of(Peer peer, PeerClient client) {
         return new StatusPage("/status/peers", "Instances", () -> json(peer.roster(), client));
     }
 

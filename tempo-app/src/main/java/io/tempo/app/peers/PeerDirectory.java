@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.peers;
 
 import io.tempo.core.config.schema.HostName;
 import io.tempo.core.files.FileFailure;
@@ -19,7 +19,8 @@ import java.util.concurrent.ThreadLocalRandom;
  * @param name the host's name at the first start, and a random {@link #suffix}
  * @param scratch for files that no later process needs
  */
-record PeerDirectory(String name, Path scratch, DirectoryLock lock) implements AutoCloseable {
+public record PeerDirectory(String name, Path scratch, DirectoryLock lock)
+        implements AutoCloseable {
     private static final String KEY = "live_store.wal.path";
 
     /**
@@ -27,7 +28,7 @@ record PeerDirectory(String name, Path scratch, DirectoryLock lock) implements A
      *
      * @throws IOException naming the directory, if it is in use or cannot be written
      */
-    static PeerDirectory open(Path wal) throws IOException {
+    public static PeerDirectory open(Path wal) throws IOException {
         Path directory = wal.resolve("peers");
         DirectoryLock lock = DirectoryLock.take(KEY, directory);
         try {
@@ -55,7 +56,7 @@ record PeerDirectory(String name, Path scratch, DirectoryLock lock) implements A
     }
 
     /** The random end of the name, with its hyphen. */
-    String suffix() {
+    public String suffix() {
         return name.substring(name.lastIndexOf('-'));
     }
 

@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.peers;
 
 import io.tempo.core.peers.Peer;
 import io.tempo.core.peers.remote.PeerClient;
@@ -14,7 +14,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** Runs the periodic work of a {@link Peer}; a long takeover or poll delays no heartbeat. */
-final class PeerTasks implements AutoCloseable {
+public final class PeerTasks implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTasks.class);
     private static final int TASKS = 3;
 
@@ -30,14 +30,14 @@ final class PeerTasks implements AutoCloseable {
         void run() throws IOException;
     }
 
-    PeerTasks(Peer peer, PeerClient client, Duration tick) {
+    public PeerTasks(Peer peer, PeerClient client, Duration tick) {
         this.peer = peer;
         this.client = client;
         this.tick = tick;
     }
 
     /** Announces the instance, which is normally ready when this returns, and starts the timers. */
-    void start() {
+    public void start() {
         Runnable heartbeat = logged("the heartbeat", this::heartbeat);
         Runnable maintenance = logged("listing blocks or trimming the log", peer::maintain);
         heartbeat.run();

@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.peers;
 
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.core.model.TenantId;
@@ -12,32 +12,40 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * Recent spans of an instance among peers. Each running instance reports its own to a redaction;
  * this adds the wait for instances that have ended with spans in their logs. Thread-safe.
  */
-final class PeerSpans implements RecentSpans {
+public final class PeerSpans implements RecentSpans {
     private final Peer peer;
     private final PeerLiveStore store;
+    private final Function<LiveStore, RecentSpans> spansOf;
 
     /** For each redaction in progress, whether the log's records from before it are deleted. */
     private final Map<Instant, BooleanSupplier> logPurges = new HashMap<>();
 
     private LiveStore liveStore;
-    private LiveSpans own;
+    private RecentSpans own;
 
-    PeerSpans(Peer peer, PeerLiveStore store) {
+    /**
+     * The recent spans of an instance.
+     *
+     * @param spansOf gives those in the live store of one incarnation
+     */
+    public PeerSpans(Peer peer, PeerLiveStore store, Function<LiveStore, RecentSpans> spansOf) {
+        this.spansOf = spansOf;
         this.peer = peer;
         this.store = store;
     }
 
-    private synchronized LiveSpans own() throws IOException {
+    private synchronized RecentSpans own() throws IOException {
         LiveStore now =
                 store.liveStore().orElseThrow(() -> new IOException("the live-store is starting"));
         if (now != liveStore) {
             liveStore = now;
-            own = new LiveSpans(now);
+            own = spansOf.apply(now);
         }
         return own;
     }

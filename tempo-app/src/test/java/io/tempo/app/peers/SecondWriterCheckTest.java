@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,26 +13,27 @@ import java.io.IOException;
 import java.time.Clock;
 import java.util.UUID;
 
-class SecondWriterTest {
+class SecondWriterCheckTest {
     private final MemoryObjectStore store = new MemoryObjectStore();
 
     @Test
     void anotherHolderOfTheLeaseIsNamedWithTheKey() throws IOException {
-        assertThat(SecondWriter.warning(store, "second")).isEmpty();
+        assertThat(SecondWriterCheck.warning(store, "second")).isEmpty();
         SharedState state =
                 new SharedState(store, BackendScheduler.STATE, "first", Clock.systemUTC());
         try (Lease _ = state.tryAcquire().orElseThrow()) {
-            assertThat(SecondWriter.warning(store, "first")).isEmpty();
-            assertThat(SecondWriter.warning(store, "second").orElseThrow())
+            assertThat(SecondWriterCheck.warning(store, "first")).isEmpty();
+            assertThat(SecondWriterCheck.warning(store, "second").orElseThrow())
                     .contains("(first)", "peers.enabled");
         }
-        assertThat(SecondWriter.warning(store, "second")).isEmpty();
+        assertThat(SecondWriterCheck.warning(store, "second")).isEmpty();
     }
 
     @Test
     void membersInTheStoreAreReported() throws IOException {
         store.put("@peers/members/" + UUID.randomUUID() + ".json", new byte[1]);
 
-        assertThat(SecondWriter.warning(store, "alone").orElseThrow()).contains("peers.enabled");
+        assertThat(SecondWriterCheck.warning(store, "alone").orElseThrow())
+                .contains("peers.enabled");
     }
 }

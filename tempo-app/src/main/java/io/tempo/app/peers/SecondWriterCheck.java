@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.peers;
 
 import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.core.peers.Peer;
@@ -18,8 +18,8 @@ import java.util.function.BooleanSupplier;
  * Warns if a process without {@code peers.enabled} shares its store with another one. The sign is
  * that the other holds the scheduler's lease, so nothing is written for this purpose.
  */
-final class SecondWriter implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(SecondWriter.class);
+public final class SecondWriterCheck implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SecondWriterCheck.class);
 
     /** In a folder, a lease ends with its process. */
     private static final Duration FOLDER_DELAY = Duration.ofSeconds(15);
@@ -34,7 +34,7 @@ final class SecondWriter implements AutoCloseable {
      *
      * @param self the name under which this process holds the lease
      */
-    SecondWriter(ObjectStore store, String self, BooleanSupplier hasLease) {
+    public SecondWriterCheck(ObjectStore store, String self, BooleanSupplier hasLease) {
         thread = Thread.ofVirtual().name("second-writer").start(() -> watch(store, self, hasLease));
     }
 
