@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.config.PeersConfig.Log;
 import io.tempo.core.peers.Peer;
+import io.tempo.core.testing.Seeds;
 import io.tempo.livestore.SimulatedPeers.Answer;
 import io.tempo.livestore.SimulatedPeers.Instance;
 
@@ -31,7 +32,8 @@ class PeerSchedulesTest {
     private static final int SCHEDULES = Integer.getInteger("peers.schedules", 200);
 
     static LongStream seeds() {
-        return LongStream.range(0, SCHEDULES);
+        long first = (Seeds.ofRun() - 1) * SCHEDULES;
+        return LongStream.range(first, first + SCHEDULES);
     }
 
     @ParameterizedTest
