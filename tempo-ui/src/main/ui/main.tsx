@@ -5,7 +5,7 @@ import { applyTheme } from './state/settings';
 import { followLinks } from './state/url';
 import { takeDroppedFiles } from './trace/file';
 import { askAhead } from './trace/request';
-import { Page } from './views/Page';
+import { Page } from './views/page/Page';
 
 askAhead();
 applyTheme();

@@ -10,7 +10,17 @@ test('a filter of conditions is read and written', () => {
     { field: 'name', operator: '=', value: '"a && b"' },
     { field: 'span."with blank"', operator: '>=', value: '1.5' },
   ]);
-  for (const more of ['{ a = 1 || b = 2 }', '{ a = 1 } | rate()', '{ a = 1 && }', '{ (a = 1) || b = 2 }', '{ (a = 1 }', '{ (a) } && { (b) }', '{ a = b }', '{ a = 1', 'a = 1']) {
+  for (const more of [
+    '{ a = 1 || b = 2 }',
+    '{ a = 1 } | rate()',
+    '{ a = 1 && }',
+    '{ (a = 1) || b = 2 }',
+    '{ (a = 1 }',
+    '{ (a) } && { (b) }',
+    '{ a = b }',
+    '{ a = 1',
+    'a = 1',
+  ]) {
     equal([more, conditionsOf(more)], [more, undefined]);
   }
 });
@@ -22,7 +32,8 @@ test('a condition is added where it narrows the spans', () => {
     '{ name = "a" }': '{ name = "a" && status = error }',
     '{ name = "a" || name = "b" }': '{ name = "a" || name = "b" } | { status = error }',
     '{ name = "a" } | rate() by (name)': '{ name = "a" && status = error } | rate() by (name)',
-    '{ name = "with" } >> { } with (order="duration")': '{ name = "with" } >> { } | { status = error } with (order="duration")',
+    '{ name = "with" } >> { } with (order="duration")':
+      '{ name = "with" } >> { } | { status = error } with (order="duration")',
   };
   for (const [query, expected] of Object.entries(cases)) {
     equal(narrowed(query, FAILED), expected);
@@ -30,12 +41,18 @@ test('a condition is added where it narrows the spans', () => {
 });
 
 test('words and parentheses are conditions, too', () => {
-  equal(narrowed('{ "a b" && (x = 1 || (y = 2 && z = 3)) }', FAILED), '{ "a b" && (x = 1 || (y = 2 && z = 3)) && status = error }');
+  equal(
+    narrowed('{ "a b" && (x = 1 || (y = 2 && z = 3)) }', FAILED),
+    '{ "a b" && (x = 1 || (y = 2 && z = 3)) && status = error }',
+  );
 });
 
 test('a trace id is known in what people copy', () => {
   const id = '5b8efff798038103d269b633813fc60c';
   equal(traceIdIn(` "${id}" `), id);
   equal(traceIdIn(`00-${id}-4d00000000000001-01`), id);
-  equal([traceIdIn('deadbeefdeadbeef'.slice(0, 12)), traceIdIn('cart'), traceIdIn(`{ trace:id = "${id}" }`)], [undefined, undefined, undefined]);
+  equal(
+    [traceIdIn('deadbeefdeadbeef'.slice(0, 12)), traceIdIn('cart'), traceIdIn(`{ trace:id = "${id}" }`)],
+    [undefined, undefined, undefined],
+  );
 });

@@ -1,7 +1,7 @@
 import { textOf } from '../../main/ui/api/values';
 import { amount, axisTime, duration, time, zoneOffset } from '../../main/ui/parts/format';
 import { currentSettings, prefer } from '../../main/ui/state/settings';
-import { laidOut } from '../../main/ui/trace/laidOut';
+import { prettyPrint } from '../../main/ui/trace/prettyPrint';
 import { equal, test } from './testing';
 
 const NOON = Date.UTC(2020, 1, 1, 12, 5, 7, 89);
@@ -24,6 +24,12 @@ test('times are those of the zone that is preferred', () => {
 test('numbers are not rounded into other ones', () => {
   equal([69e9, 120e9, 59.99e9, 5400e9].map(duration), ['1 min 9 s', '2 min', '1 min', '1 h 30 min']);
   equal([amount(1158, 'count'), amount(0.998, 'share')], ['1,158', '99.8%']);
-  equal(laidOut('{"big":12345678901234567890,"price":1.10,"a":[ ],"s":"\\", {"}'), '{\n  "big": 12345678901234567890,\n  "price": 1.10,\n  "a": [],\n  "s": "\\", {"\n}');
-  equal(textOf({ kvlistValue: { values: [{ key: 'n', value: { intValue: '9007199254740993' } }] } }), '{"n":9007199254740993}');
+  equal(
+    prettyPrint('{"big":12345678901234567890,"price":1.10,"a":[ ],"s":"\\", {"}'),
+    '{\n  "big": 12345678901234567890,\n  "price": 1.10,\n  "a": [],\n  "s": "\\", {"\n}',
+  );
+  equal(
+    textOf({ kvlistValue: { values: [{ key: 'n', value: { intValue: '9007199254740993' } }] } }),
+    '{"n":9007199254740993}',
+  );
 });

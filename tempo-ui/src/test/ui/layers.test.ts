@@ -1,4 +1,4 @@
-import { layOut, pack, type Arrow } from '../../main/ui/views/layers';
+import { layOut, pack, type Arrow } from '../../main/ui/views/map/layers';
 import { equal, test } from './testing';
 
 const arrows = (text: string): Arrow[] => text.split(' ').map((pair) => ({ from: pair[0]!, to: pair[1]! }));
@@ -9,9 +9,15 @@ test('calls lead to the right, and nothing covers anything', () => {
   const calls = arrows('ab bc cd ad ae ef cb');
   const { nodes, bends, columns } = layOut(NAMES, calls);
   const column = (key: string) => nodes.get(key)!.column;
-  equal(calls.map(({ from, to }) => column(from) < column(to)), [true, true, true, true, true, true, false]);
+  equal(
+    calls.map(({ from, to }) => column(from) < column(to)),
+    [true, true, true, true, true, true, false],
+  );
   equal([column('a'), column('d'), columns], [0, 3, 4]);
-  equal(bends.get(calls[3]!)!.map((bend) => bend.column), [1, 2]);
+  equal(
+    bends.get(calls[3]!)!.map((bend) => bend.column),
+    [1, 2],
+  );
   const places = [...nodes.values(), ...[...bends.values()].flat()];
   for (const place of places) {
     equal(places.filter((other) => other.column === place.column && Math.abs(other.row - place.row) < 0.99).length, 1);
@@ -27,11 +33,17 @@ test('no row is empty between services that have nothing to do with each other',
   const { nodes } = layOut([...'abcdefgh'], arrows('ab cd ce cf cg ch'));
   const rows = [...nodes.values()].map(({ row }) => row).sort((a, b) => a - b);
   equal(rows[0], 0);
-  equal(rows.every((row, i) => i === 0 || row - rows[i - 1]! <= 1), true);
+  equal(
+    rows.every((row, i) => i === 0 || row - rows[i - 1]! <= 1),
+    true,
+  );
 });
 
 test('two hundred services get a place each in a grid, also if they call each other in a circle', () => {
   const names = Array.from({ length: 200 }, (_, i) => `s${i}`);
-  const { nodes, columns, rows } = pack(names, names.map((from, i) => ({ from, to: names[(i + 1) % 200]! })));
+  const { nodes, columns, rows } = pack(
+    names,
+    names.map((from, i) => ({ from, to: names[(i + 1) % 200]! })),
+  );
   equal([new Set([...nodes.values()].map(({ column, row }) => `${column} ${row}`)).size, columns, rows], [200, 10, 20]);
 });

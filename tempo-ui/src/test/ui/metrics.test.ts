@@ -1,7 +1,7 @@
 import { unitOf, type Series } from '../../main/ui/api/metrics';
 import { amount } from '../../main/ui/parts/format';
-import { comparisonOf } from '../../main/ui/views/differences';
-import { alsoWith, leavesSpansOpen } from '../../main/ui/views/measured';
+import { alsoWith, leavesSpansOpen } from '../../main/ui/query/spanFilters';
+import { comparisonOf } from '../../main/ui/views/explore/differences';
 import { equal, test } from './testing';
 
 test('a query tells the unit of its series', () => {
@@ -17,9 +17,16 @@ test('a query tells the unit of its series', () => {
 });
 
 test('requests are counted unless the query says which spans it means', () => {
-  equal(['', '{ status = error }', '{ resource.service.name = "a" } | rate()'].map(leavesSpansOpen), [true, true, true]);
+  equal(['', '{ status = error }', '{ resource.service.name = "a" } | rate()'].map(leavesSpansOpen), [
+    true,
+    true,
+    true,
+  ]);
   equal(['{ name = "a" }', '{ kind = client }', '{ } >> { }'].map(leavesSpansOpen), [false, false, false]);
-  equal(alsoWith('{ name = "a" } | rate()', 'kind = server || kind = client'), '{ name = "a" && (kind = server || kind = client) }');
+  equal(
+    alsoWith('{ name = "a" } | rate()', 'kind = server || kind = client'),
+    '{ name = "a" && (kind = server || kind = client) }',
+  );
 });
 
 const counted = (type: string, key: string, value: string, count: number): Series => ({
@@ -47,22 +54,35 @@ test('fields are ranked by how far their shares differ', () => {
     counted('baseline', 'kind', 'client', 100),
   ]);
   equal([selected, others], [10, 100]);
-  equal(differences.map(({ evidence, hasMore, ...rest }) => rest), [
-    {
-      field: 'kind',
-      distance: 1,
-      values: [
-        { text: 'server', literal: 'server', selected: 1, others: 0 },
-        { text: 'client', literal: 'client', selected: 0, others: 1 },
-      ],
-    },
-    { field: 'span."with blank"', distance: 0.5, values: [{ text: 'x', literal: '"x"', selected: 0.5, others: 0 }] },
-  ]);
+  equal(
+    differences.map(({ evidence, hasMore, ...rest }) => rest),
+    [
+      {
+        field: 'kind',
+        distance: 1,
+        values: [
+          { text: 'server', literal: 'server', selected: 1, others: 0 },
+          { text: 'client', literal: 'client', selected: 0, others: 1 },
+        ],
+      },
+      { field: 'span."with blank"', distance: 0.5, values: [{ text: 'x', literal: '"x"', selected: 0.5, others: 0 }] },
+    ],
+  );
 });
 
 test('a value that many selected spans share outranks ids, which differ by chance', () => {
   const ids = Array.from({ length: 40 }, (_, i) => counted(i < 20 ? 'selection' : 'baseline', 'span.id', `id-${i}`, 1));
-  const totals = ['span.id', 'span.qty'].flatMap((key) => [counted('selection_total', key, 'nil', 20), counted('baseline_total', key, 'nil', 20)]);
-  const quantities = [counted('selection', 'span.qty', '0', 10), counted('selection', 'span.qty', '1', 10), counted('baseline', 'span.qty', '1', 20)];
-  equal(comparisonOf([...ids, ...totals, ...quantities]).differences.map(({ field }) => field), ['span.qty', 'span.id']);
+  const totals = ['span.id', 'span.qty'].flatMap((key) => [
+    counted('selection_total', key, 'nil', 20),
+    counted('baseline_total', key, 'nil', 20),
+  ]);
+  const quantities = [
+    counted('selection', 'span.qty', '0', 10),
+    counted('selection', 'span.qty', '1', 10),
+    counted('baseline', 'span.qty', '1', 20),
+  ];
+  equal(
+    comparisonOf([...ids, ...totals, ...quantities]).differences.map(({ field }) => field),
+    ['span.qty', 'span.id'],
+  );
 });

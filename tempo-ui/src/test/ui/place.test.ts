@@ -10,8 +10,18 @@ function at(marked: string) {
 }
 
 test('every character of a query is in one token', () => {
-  for (const query of ['{ span."a b" = `x` } >> {}|rate()by(name)', '{ name = "open', 'é ≠ 💥 1.5ms 2h30m', '{.a!=nil&&!(.b=~"x")}']) {
-    equal(tokenize(query).map((token) => token.text).join(''), query);
+  for (const query of [
+    '{ span."a b" = `x` } >> {}|rate()by(name)',
+    '{ name = "open',
+    'é ≠ 💥 1.5ms 2h30m',
+    '{.a!=nil&&!(.b=~"x")}',
+  ]) {
+    equal(
+      tokenize(query)
+        .map((token) => token.text)
+        .join(''),
+      query,
+    );
   }
 });
 

@@ -19,6 +19,9 @@ test('a file without queries is refused', () => {
     } catch (refusal) {
       message = (refusal as Error).message;
     }
-    equal([wrong, /^a.json has no saved queries: (expected a list of objects|it is not JSON)/.test(message)], [wrong, true]);
+    equal(
+      [wrong, /^a.json has no saved queries: (expected a list of objects|it is not JSON)/.test(message)],
+      [wrong, true],
+    );
   }
 });

@@ -1,14 +1,20 @@
 import { durationLiteral, zoomed } from '../../main/ui/query/selection';
-import { cellsOf } from '../../main/ui/views/density';
+import { cellsOf } from '../../main/ui/views/search/density';
 import { equal, test } from './testing';
 
 const SLOW = { from: 0, to: 1, over: 2 ** 28, upTo: 2 ** 29 };
 
 test('a selection narrows the durations of a query', () => {
   equal(zoomed('', 'duration', SLOW), '{ duration > 268.435456ms && duration <= 536.870912ms }');
-  equal(zoomed('{ name = "a" && duration >= 100ms }', 'duration', { from: 0, to: 1, over: 2e9 }), '{ name = "a" && duration > 2s }');
+  equal(
+    zoomed('{ name = "a" && duration >= 100ms }', 'duration', { from: 0, to: 1, over: 2e9 }),
+    '{ name = "a" && duration > 2s }',
+  );
   equal(zoomed('{ duration >= 1s }', 'duration', { from: 0, to: 1 }), '{ duration >= 1s }');
-  equal(zoomed('{ a = 1 } >> { b = 2 }', 'duration', SLOW), '{ a = 1 } >> { b = 2 } | { duration > 268.435456ms && duration <= 536.870912ms }');
+  equal(
+    zoomed('{ a = 1 } >> { b = 2 }', 'duration', SLOW),
+    '{ a = 1 } >> { b = 2 } | { duration > 268.435456ms && duration <= 536.870912ms }',
+  );
   equal([1, 4096, 1.5e6, 2 ** 30, 7.2e12].map(durationLiteral), ['1ns', '4.096us', '1.5ms', '1.073741824s', '7200s']);
 });
 
@@ -17,7 +23,12 @@ test('a histogram becomes cells of time and duration', () => {
     labels: [{ key: '__bucket', value: { doubleValue: bucket / 1e9 } }],
     samples: samples.map(([second, value]) => ({ timestampMs: String(second * 1000), value })),
   });
-  const { times, durations, cells } = cellsOf([series(2 ** 20, [60, 9], [120, 3], [180, 0]), series(2 ** 21, [190, 4])], [series(2 ** 20, [120, 1])], { start: 70, end: 190 }, 60);
+  const { times, durations, cells } = cellsOf(
+    [series(2 ** 20, [60, 9], [120, 3], [180, 0]), series(2 ** 21, [190, 4])],
+    [series(2 ** 20, [120, 1])],
+    { start: 70, end: 190 },
+    60,
+  );
   equal(times, [70_000, 120_000, 180_000, 190_000]);
   equal([durations[0], durations.at(-1)], [2 ** 17, 2 ** 23]);
   equal(cells, [

@@ -15,7 +15,9 @@ export function test(name: string, body: () => void): void {
 
 /** Compares two values by their JSON form. */
 export function equal(actual: unknown, expected: unknown): void {
-  const [found, wanted] = [actual, expected].map((value) => JSON.stringify(value, (_, part) => (typeof part === 'bigint' ? `${part}n` : part), 1));
+  const [found, wanted] = [actual, expected].map((value) =>
+    JSON.stringify(value, (_, part) => (typeof part === 'bigint' ? `${part}n` : part), 1),
+  );
   if (found !== wanted) {
     throw new Error(`expected ${wanted}\nbut was ${found}`);
   }

@@ -48,10 +48,15 @@ function traceOf(...lines: string[]): Trace {
 function shown(trace: Trace, fold = '', only?: number[], selected = -1): string[] {
   const folding = revealing(trace, foldingOf(trace, fold), selected);
   const { place, level } = rowsOf(trace, folding, only, selected);
-  return [...place].map((row, i) => '.'.repeat(level[i]!) + (row < 0 ? `${trace.runs.count[~row]}×${nameOf(trace, trace.runs.first[~row]!)}` : nameOf(trace, row) || '?'));
+  return [...place].map(
+    (row, i) =>
+      '.'.repeat(level[i]!) +
+      (row < 0 ? `${trace.runs.count[~row]}×${nameOf(trace, trace.runs.first[~row]!)}` : nameOf(trace, row) || '?'),
+  );
 }
 
-const path = (trace: Trace) => [...trace.path.place].map((place, i) => `${nameOf(trace, place)} ${trace.path.from[i]}-${trace.path.to[i]}`);
+const path = (trace: Trace) =>
+  [...trace.path.place].map((place, i) => `${nameOf(trace, place)} ${trace.path.from[i]}-${trace.path.to[i]}`);
 
 test('spans stand below their parents, also if those are absent or go in circles', () => {
   const trace = traceOf('d 9 5 2', 'c a 6 9', 'b a 2 3', 'a - 0 20', 'e f 7 1', 'f e 8 1');
@@ -61,7 +66,14 @@ test('spans stand below their parents, also if those are absent or go in circles
 });
 
 test('the critical path is what a trace waited for', () => {
-  equal(path(traceOf('a - 0 100', 'b a 10 50', 'c a 10 80', 'd a 92 4', 'e c 20 90')), ['a 96-100', 'a 90-92', 'a 0-10', 'c 10-20', 'e 20-90', 'd 92-96']);
+  equal(path(traceOf('a - 0 100', 'b a 10 50', 'c a 10 80', 'd a 92 4', 'e c 20 90')), [
+    'a 96-100',
+    'a 90-92',
+    'a 0-10',
+    'c 10-20',
+    'e 20-90',
+    'd 92-96',
+  ]);
   // Two sequential spans that overlap because of millisecond clocks.
   equal(path(traceOf('a - 0 2000', 'b a 0 1001', 'c a 1000 1000')), ['b 0-1000', 'c 1000-2000']);
   // The parent of b is missing.
@@ -83,17 +95,41 @@ test('equal siblings are one row until they are opened', () => {
   equal(shown(trace), ['a', '.12×read', '.write']);
   equal([...trace.runs.total], [12]);
   const opened = foldingText(trace, turned(foldingOf(trace), -1));
-  equal(shown(trace, opened).slice(0, 9), ['a', '.12×read', '..read', '..read', '..read', '..read', '..read', '..read', '...c']);
+  equal(shown(trace, opened).slice(0, 9), [
+    'a',
+    '.12×read',
+    '..read',
+    '..read',
+    '..read',
+    '..read',
+    '..read',
+    '..read',
+    '...c',
+  ]);
   equal(shown(trace, '', undefined, placeOf(trace, 'c')), shown(trace, opened));
   equal(shown(trace, '', [placeOf(trace, 'c')]), ['a', '.read', '..c']);
 });
 
 test('clocks are aligned by service, but not for messages', () => {
-  const trace = traceOf('a - 100 100 web', 'b a 40 60 db', 'c a 102 20 db', 'd b 45 10 disk', 'm a 190 5 web 4', 'r m 300 5 mail 5');
+  const trace = traceOf(
+    'a - 100 100 web',
+    'b a 40 60 db',
+    'c a 102 20 db',
+    'd b 45 10 disk',
+    'm a 190 5 web 4',
+    'r m 300 5 mail 5',
+  );
   const { trace: moved, moves } = aligned(trace);
   equal([trace.misfits, moved.misfits && moved.from.length], [true, 6]);
   equal(moves, [{ service: trace.texts.indexOf('db'), by: 69 }]);
-  equal(Object.fromEntries([...moved.from].map((from, place) => [nameOf(moved, place), from])), { a: 0, b: 9, d: 14, c: 71, m: 90, r: 200 });
+  equal(Object.fromEntries([...moved.from].map((from, place) => [nameOf(moved, place), from])), {
+    a: 0,
+    b: 9,
+    d: 14,
+    c: 71,
+    m: 90,
+    r: 200,
+  });
   equal(moved.start, trace.start + 60n);
 });
 
@@ -102,40 +138,81 @@ test('two traces become one tree', () => {
   const b = traceOf('1 - 0 160 shop 3 a', '2 1 5 70 shop 3 b', '3 1 80 5 cache 3 get', '4 1 90 9 db 3 read');
   const both = compared(a, b);
   equal(shown(both.trace), ['a', '.b', '.c', '..d', '.get', '.read', '.read']);
-  equal(Array.from(both.trace.name, (_, place) => changeOf(both, a, b, place)), ['slower', 'slower', 'removed', 'removed', 'added', '', 'removed']);
+  equal(
+    Array.from(both.trace.name, (_, place) => changeOf(both, a, b, place)),
+    ['slower', 'slower', 'removed', 'removed', 'added', '', 'removed'],
+  );
   equal(idOf(both.trace, 5), '4'.padStart(16, '0'));
   const [cause] = both.causes;
   equal([both.trace.texts[cause!.name], cause!.by], ['b', 60]);
 });
 
 test('the cause is the deepest error, and is not folded away with its siblings', () => {
-  const trace = traceOf('a - 0 99 web 2 a !', 'b a 1 5 web 3 early !', 'c a 10 50', 'e c 30 5 db 3 late !', 'd c 20 5 db 3 deep !');
+  const trace = traceOf(
+    'a - 0 99 web 2 a !',
+    'b a 1 5 web 3 early !',
+    'c a 10 50',
+    'e c 30 5 db 3 late !',
+    'd c 20 5 db 3 deep !',
+  );
   equal(nameOf(trace, causeIn(trace, errorsIn(trace))), 'deep');
   const reads = Array.from({ length: 25 }, (_, i) => `${i + 100} a ${2 * i} 1 db 3 read`);
-  equal(shown(traceOf('a - 0 99', ...reads, 'c 112 24 1 db 3 lock !')), ['a', '.12×read', '.read', '..lock', '.12×read']);
+  equal(shown(traceOf('a - 0 99', ...reads, 'c 112 24 1 db 3 lock !')), [
+    'a',
+    '.12×read',
+    '.read',
+    '..lock',
+    '.12×read',
+  ]);
 });
 
 test('a flame graph merges equal calls, and makes room for parallel ones', () => {
   const trace = traceOf('a - 0 100', 'b a 0 60 db 3 read', 'c a 0 60 db 3 read', 'd a 60 40 db 3 write', 'e d 60 10');
-  const frames = (focus: number) => flameOf(trace, focus).map(({ place, spans, total, left, width }) => `${spans}×${nameOf(trace, place)} ${total} ${left}+${width}`);
+  const frames = (focus: number) =>
+    flameOf(trace, focus).map(
+      ({ place, spans, total, left, width }) => `${spans}×${nameOf(trace, place)} ${total} ${left}+${width}`,
+    );
   equal(frames(-1), ['1×a 100 0+1', '2×read 120 0+0.75', '1×write 40 0.75+0.25', '1×e 10 0.75+0.0625']);
   equal(frames(placeOf(trace, 'd')), ['1×a 100 0+1', '1×write 40 0+1', '1×e 10 0+0.25']);
 });
 
 function detailsWith(values: Record<string, string>): Details {
-  return { id: '', kind: 3, message: '', attributes: Object.entries(values).map(([key, stringValue]) => ({ key, value: { stringValue } })), events: [], links: [], resource: [], scope: '' };
+  return {
+    id: '',
+    kind: 3,
+    message: '',
+    attributes: Object.entries(values).map(([key, stringValue]) => ({ key, value: { stringValue } })),
+    events: [],
+    links: [],
+    resource: [],
+    scope: '',
+  };
 }
 
 test('tokens that an agent repeats are counted once', () => {
   const tokens = ['30', '10', '20'];
-  const { genAi } = annotationsOf(traceOf('a - 0 9', 'b a 1 1', 'c a 2 1'), (place) => detailsWith({ 'gen_ai.usage.input_tokens': tokens[place]! }));
+  const { genAi } = annotationsOf(traceOf('a - 0 9', 'b a 1 1', 'c a 2 1'), (place) =>
+    detailsWith({ 'gen_ai.usage.input_tokens': tokens[place]! }),
+  );
   equal([genAi.calls, genAi.input], [2, 30]);
 });
 
 test('conversations are read in the current and in older forms, also if they are cut', () => {
-  const lines = (values: Record<string, string>) => conversationOf(detailsWith(values)).map(({ role, parts }) => `${role}: ${parts.map(({ label, text }) => [label, text].filter(Boolean).join(' ')).join()}`);
-  equal(lines({ 'gen_ai.output.messages': '[{"role":"assistant","parts":[{"type":"tool_call","name":"find","arguments":{"id":7}}]}]' }), ['assistant: calls find {"id":7}']);
-  equal(lines({ 'gen_ai.prompt.0.role': 'user', 'gen_ai.prompt.0.content': 'Hi', 'gen_ai.completion.0.content': 'Hello' }), ['user: Hi', 'assistant: Hello']);
+  const lines = (values: Record<string, string>) =>
+    conversationOf(detailsWith(values)).map(
+      ({ role, parts }) => `${role}: ${parts.map(({ label, text }) => [label, text].filter(Boolean).join(' ')).join()}`,
+    );
+  equal(
+    lines({
+      'gen_ai.output.messages':
+        '[{"role":"assistant","parts":[{"type":"tool_call","name":"find","arguments":{"id":7}}]}]',
+    }),
+    ['assistant: calls find {"id":7}'],
+  );
+  equal(
+    lines({ 'gen_ai.prompt.0.role': 'user', 'gen_ai.prompt.0.content': 'Hi', 'gen_ai.completion.0.content': 'Hello' }),
+    ['user: Hi', 'assistant: Hello'],
+  );
   equal(lines({ 'gen_ai.input.messages': '[{"role":"user","content":"Hi"},null]' }), ['user: Hi', 'unknown: ']);
   equal(lines({ 'gen_ai.input.messages': '[{"role":"us' }), ['input: [{"role":"us']);
 });

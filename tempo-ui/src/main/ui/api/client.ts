@@ -61,7 +61,10 @@ export function tenantHeaders(): Record<string, string> {
 export async function ask(address: string, options: RequestInit = {}): Promise<Response> {
   for (;;) {
     const count = signInCount();
-    const response = await send(address, { ...options, headers: { ...tenantHeaders(), ...(options.headers as Record<string, string> | undefined) } });
+    const response = await send(address, {
+      ...options,
+      headers: { ...tenantHeaders(), ...(options.headers as Record<string, string> | undefined) },
+    });
     if (response.ok) {
       return response;
     }
@@ -70,7 +73,11 @@ export async function ask(address: string, options: RequestInit = {}): Promise<R
     if (response.type !== 'opaqueredirect' && (error.status !== 401 || error.wantsTenant)) {
       throw error;
     }
-    await awaitSignIn(response.headers.get('www-authenticate')?.includes('realm="tempo"') ? 'server' : 'proxy', count, options.signal);
+    await awaitSignIn(
+      response.headers.get('www-authenticate')?.includes('realm="tempo"') ? 'server' : 'proxy',
+      count,
+      options.signal,
+    );
   }
 }
 
@@ -93,7 +100,10 @@ export async function errorOf(response: Response): Promise<ApiError> {
     const { detail, ...place } = JSON.parse(text) as { detail: string } & Partial<Place>;
     return new ApiError(response.status, detail, place.line ? (place as Place) : undefined);
   }
-  return new ApiError(response.status, type.includes('html') || !text ? `The server answered with status ${response.status}.` : text);
+  return new ApiError(
+    response.status,
+    type.includes('html') || !text ? `The server answered with status ${response.status}.` : text,
+  );
 }
 
 export async function askJson<T>(path: string, parameters?: Parameters, signal?: AbortSignal): Promise<T> {
@@ -113,8 +123,16 @@ function jsonResponse(path: string, parameters?: Parameters, signal?: AbortSigna
   return typedResponse('json', path, parameters, signal);
 }
 
-async function typedResponse(type: 'json' | 'protobuf', path: string, parameters?: Parameters, signal?: AbortSignal): Promise<Response> {
-  const response = await ask(apiAddress(path, parameters), { headers: { Accept: `application/${type}, application/problem+json` }, signal });
+async function typedResponse(
+  type: 'json' | 'protobuf',
+  path: string,
+  parameters?: Parameters,
+  signal?: AbortSignal,
+): Promise<Response> {
+  const response = await ask(apiAddress(path, parameters), {
+    headers: { Accept: `application/${type}, application/problem+json` },
+    signal,
+  });
   if (!response.headers.get('content-type')?.includes(type)) {
     throw new ApiError(response.status, 'Something else than tempo answered. Load the page again to sign in.');
   }

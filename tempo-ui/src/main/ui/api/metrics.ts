@@ -32,7 +32,11 @@ export type Unit = 'seconds' | 'nanoseconds' | 'per second' | 'count' | 'share';
 const ROUND = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];
 const MOST_STEPS = 90;
 
-async function askMetrics(route: 'query' | 'query_range', parameters: Record<string, string | number>, signal?: AbortSignal): Promise<MetricsAnswer> {
+async function askMetrics(
+  route: 'query' | 'query_range',
+  parameters: Record<string, string | number>,
+  signal?: AbortSignal,
+): Promise<MetricsAnswer> {
   const answer = await askJson<MetricsAnswer>(`api/metrics/${route}`, parameters, signal);
   if (answer.message) {
     reportPartial(answer.message);
@@ -44,19 +48,39 @@ async function askMetrics(route: 'query' | 'query_range', parameters: Record<str
  * Series over exactly a range, in steps of a round length. The server rounds the start down and omits an incomplete
  * step, so the partial steps at both ends are requested separately.
  */
-export async function seriesOf(query: string, range: Range, signal?: AbortSignal, step = stepOf(range)): Promise<MetricsAnswer> {
+export async function seriesOf(
+  query: string,
+  range: Range,
+  signal?: AbortSignal,
+  step = stepOf(range),
+): Promise<MetricsAnswer> {
   const q = await forServer(query, range);
   const first = Math.min(range.end, Math.ceil(range.start / step) * step);
   const last = Math.max(first, (Math.ceil(Math.min(range.end, Date.now() / 1000) / step) - 1) * step);
   const partial = async (start: number, end: number, at: number): Promise<MetricsAnswer> => {
     const answer = end > start ? await askMetrics('query', { q, start, end }, signal) : {};
-    return { series: answer.series?.filter(({ value }) => Number(value)).map(({ labels, value }) => ({ labels, samples: [{ timestampMs: String(at * 1000), value }] })) };
+    return {
+      series: answer.series
+        ?.filter(({ value }) => Number(value))
+        .map(({ labels, value }) => ({ labels, samples: [{ timestampMs: String(at * 1000), value }] })),
+    };
   };
   const whole = async (): Promise<MetricsAnswer> => {
     const answer = last > first ? await askMetrics('query_range', { q, start: first, end: last, step }, signal) : {};
-    return { series: answer.series?.map((one) => ({ ...one, samples: one.samples?.filter(({ timestampMs }) => Number(timestampMs) > first * 1000) })) };
+    return {
+      series: answer.series?.map((one) => ({
+        ...one,
+        samples: one.samples?.filter(({ timestampMs }) => Number(timestampMs) > first * 1000),
+      })),
+    };
   };
-  return joined(await Promise.all([partial(range.start, first, first), whole(), partial(last, range.end, Math.min(range.end, last + step))]));
+  return joined(
+    await Promise.all([
+      partial(range.start, first, first),
+      whole(),
+      partial(last, range.end, Math.min(range.end, last + step)),
+    ]),
+  );
 }
 
 /** Joins the responses for consecutive ranges. */
@@ -65,15 +89,25 @@ function joined(answers: MetricsAnswer[]): MetricsAnswer {
   for (const { labels, samples = [], exemplars = [] } of answers.flatMap(({ series }) => series ?? [])) {
     const key = JSON.stringify(labels?.filter((label) => label.key !== '__name__') ?? []);
     const before = all.get(key);
-    all.set(key, { labels, samples: [...(before?.samples ?? []), ...samples], exemplars: [...(before?.exemplars ?? []), ...exemplars] });
+    all.set(key, {
+      labels,
+      samples: [...(before?.samples ?? []), ...samples],
+      exemplars: [...(before?.exemplars ?? []), ...exemplars],
+    });
   }
   return { series: [...all.values()] };
 }
 
 /** The part of a range whose steps have values; undefined if none has. */
 export function occupied(series: Series[], range: Range, step = stepOf(range)): Range | undefined {
-  const ends = series.flatMap(({ samples = [] }) => samples.filter(({ value }) => Number(value)).map(({ timestampMs }) => Number(timestampMs) / 1000)).sort((a, b) => a - b);
-  return ends.length === 0 ? undefined : { start: Math.max(range.start, (Math.ceil(ends[0]! / step) - 1) * step), end: ends.at(-1)! };
+  const ends = series
+    .flatMap(({ samples = [] }) =>
+      samples.filter(({ value }) => Number(value)).map(({ timestampMs }) => Number(timestampMs) / 1000),
+    )
+    .sort((a, b) => a - b);
+  return ends.length === 0
+    ? undefined
+    : { start: Math.max(range.start, (Math.ceil(ends[0]! / step) - 1) * step), end: ends.at(-1)! };
 }
 
 /** The step in seconds for the series of a range. */
@@ -111,5 +145,9 @@ export function unitOf(query: string): Unit {
   if (!measure) {
     return 'per second';
   }
-  return measure === 'duration' || measure === 'span:duration' ? 'seconds' : /duration|timeSinceStart/i.test(measure) ? 'nanoseconds' : 'count';
+  return measure === 'duration' || measure === 'span:duration'
+    ? 'seconds'
+    : /duration|timeSinceStart/i.test(measure)
+      ? 'nanoseconds'
+      : 'count';
 }

@@ -77,5 +77,8 @@ export async function* search(request: SearchRequest, signal: AbortSignal): Asyn
 
 /** Searches without intermediate results. */
 export async function tracesOf({ query, range, limit }: SearchRequest, signal: AbortSignal): Promise<FoundTrace[]> {
-  return (await askJson<SearchAnswer>('api/search', { q: await forServer(query, range), limit, ...range }, signal)).traces ?? [];
+  return (
+    (await askJson<SearchAnswer>('api/search', { q: await forServer(query, range), limit, ...range }, signal)).traces ??
+    []
+  );
 }

@@ -35,5 +35,10 @@ export async function signOut(): Promise<void> {
 export function useSession(): Session {
   const { count } = useSignIn();
   // Sent without a tenant: the one in the URL may not belong to the token.
-  return useAnswer(async (signal) => (await ask('session', { headers: { 'X-Scope-OrgID': '' }, signal })).json() as Promise<Session>, [count]).value ?? {};
+  return (
+    useAnswer(
+      async (signal) => (await ask('session', { headers: { 'X-Scope-OrgID': '' }, signal })).json() as Promise<Session>,
+      [count],
+    ).value ?? {}
+  );
 }

@@ -92,6 +92,9 @@ function check(headers: Headers): void {
     } catch {
       // not encoded
     }
-    throw new ApiError(status === 2 && text.includes('no org id') ? 401 : 400, text || `The query failed (gRPC status ${status}).`);
+    throw new ApiError(
+      status === 2 && text.includes('no org id') ? 401 : 400,
+      text || `The query failed (gRPC status ${status}).`,
+    );
   }
 }

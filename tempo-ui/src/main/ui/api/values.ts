@@ -19,7 +19,9 @@ export function textOf(value: Value | undefined): string {
   if (value?.arrayValue || value?.kvlistValue) {
     return jsonOf(value);
   }
-  return String(value?.stringValue ?? value?.intValue ?? value?.doubleValue ?? value?.boolValue ?? value?.bytesValue ?? '');
+  return String(
+    value?.stringValue ?? value?.intValue ?? value?.doubleValue ?? value?.boolValue ?? value?.bytesValue ?? '',
+  );
 }
 
 /** The text of the last attribute with a key; undefined if there is none. */
@@ -44,7 +46,10 @@ export function literalOf(value: Value | undefined): string | undefined {
  */
 export function containing(words: string, wholeNumbers = false): string {
   const quoted = words.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(/\s+/g, '.*');
-  const [before, after] = [wholeNumbers && /^\d/.test(words) ? '.*\\b' : '.*', wholeNumbers && /\d$/.test(words) ? '(\\D.*)?' : '.*'];
+  const [before, after] = [
+    wholeNumbers && /^\d/.test(words) ? '.*\\b' : '.*',
+    wholeNumbers && /\d$/.test(words) ? '(\\D.*)?' : '.*',
+  ];
   return JSON.stringify(`(?i)${before}${quoted}${after}`);
 }
 
@@ -56,7 +61,9 @@ function jsonOf(value: Value | undefined): string {
   if (value?.kvlistValue) {
     return `{${(value.kvlistValue.values ?? []).map((entry) => `${JSON.stringify(entry.key)}:${jsonOf(entry.value)}`).join(',')}}`;
   }
-  return value?.intValue === undefined ? JSON.stringify(value?.stringValue ?? value?.doubleValue ?? value?.boolValue ?? value?.bytesValue ?? null) : String(value.intValue);
+  return value?.intValue === undefined
+    ? JSON.stringify(value?.stringValue ?? value?.doubleValue ?? value?.boolValue ?? value?.bytesValue ?? null)
+    : String(value.intValue);
 }
 
 const CONTROLS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/g;

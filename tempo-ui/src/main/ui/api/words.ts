@@ -24,5 +24,7 @@ export async function forServer(query: string, range: Range): Promise<string> {
 /** A warning if the words of a query are not searched for in all attributes. */
 export async function limitOfWords(query: string, range: Range): Promise<string | undefined> {
   const fields = wordsIn(query).length === 0 ? 0 : (await fieldsIn(range)).length;
-  return fields > MOST_FIELDS ? `Words are looked for in only ${MOST_FIELDS} of ${fields.toLocaleString('en')} attributes. Type key=value to search another one.` : undefined;
+  return fields > MOST_FIELDS
+    ? `Words are looked for in only ${MOST_FIELDS} of ${fields.toLocaleString('en')} attributes. Type key=value to search another one.`
+    : undefined;
 }

@@ -3,6 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { labelOf, stepOf, type Exemplar, type Series, type Unit } from '../api/metrics';
 import { textOf, visible } from '../api/values';
 import type { Range } from '../state/range';
+import { Store, useStore } from '../state/store';
 import { change, linkTo, show } from '../state/url';
 import { hue, hueAt } from './colour';
 import { amount, axisTime, duration, roundTimes, ticks, time } from './format';
@@ -50,11 +51,18 @@ export function Chart({ series, range, unit, title, bad = false, height = 190, t
   const [all, setAll] = useState(false);
   const [only, setOnly] = useState<string>();
   const [from, setFrom] = useState<number>();
-  const at = useChosenTime();
-  const lines = useMemo(() => series.map((one, i) => lineOf(one, i, range)).sort((a, b) => mean(b) - mean(a)), [series, range]);
+  const at = useStore(cursor);
+  useEffect(() => () => cursor.set(undefined), []);
+  const lines = useMemo(
+    () => series.map((one, i) => lineOf(one, i, range)).sort((a, b) => mean(b) - mean(a)),
+    [series, range],
+  );
   // Series hidden in the legend are hidden in the chart, too.
   const listed = all ? lines : lines.slice(0, MOST);
-  const shown = only !== undefined && listed.some((line) => line.name === only) ? listed.filter((line) => line.name === only) : listed;
+  const shown =
+    only !== undefined && listed.some((line) => line.name === only)
+      ? listed.filter((line) => line.name === only)
+      : listed;
 
   const top = Math.max(...shown.flatMap((line) => line.values.filter(Number.isFinite)), 0) || 1;
   const scale = unit === 'seconds' ? scaleOf(top) : 1;
@@ -64,28 +72,31 @@ export function Chart({ series, range, unit, title, bad = false, height = 190, t
   const [start, end] = [range.start * 1000, range.end * 1000];
   const x = (t: number) => left + ((t - start) / (end - start)) * (width - left - RIGHT);
   const y = (value: number) => TOP + (1 - value / highest) * (height - TOP - BOTTOM);
-  const timeAt = (px: number) => Math.min(end, Math.max(start, start + ((px - left) / (width - left - RIGHT)) * (end - start)));
+  const timeAt = (px: number) =>
+    Math.min(end, Math.max(start, start + ((px - left) / (width - left - RIGHT)) * (end - start)));
 
   const finish = () => {
     if (from !== undefined && at !== undefined && Math.abs(x(at) - x(from)) > DRAGGED) {
       onZoom({ start: Math.floor(Math.min(from, at) / 1000), end: Math.ceil(Math.max(from, at) / 1000) });
-      choose(undefined);
+      cursor.set(undefined);
     }
     setFrom(undefined);
   };
-  const moved = (event: PointerEvent) => choose(timeAt(event.offsetX));
+  const moved = (event: PointerEvent) => cursor.set(timeAt(event.offsetX));
   const pressed = (event: KeyboardEvent) => {
     const step = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
     if (step) {
       const old = at ?? end;
       setFrom(event.shiftKey ? (from ?? old) : undefined);
-      choose(Math.min(end, Math.max(start, old + (step * (end - start)) / 60)));
+      cursor.set(Math.min(end, Math.max(start, old + (step * (end - start)) / 60)));
       event.preventDefault();
     } else if (event.key === 'Enter' && from !== undefined) {
       finish();
     } else if (event.key === 'Enter') {
       const away = (exemplar: Exemplar) => Math.abs(Number(exemplar.timestampMs) - (at ?? end));
-      const nearest = shown.flatMap((line) => line.exemplars).reduce<Exemplar | undefined>((best, one) => (best && away(best) <= away(one) ? best : one), undefined);
+      const nearest = shown
+        .flatMap((line) => line.exemplars)
+        .reduce<Exemplar | undefined>((best, one) => (best && away(best) <= away(one) ? best : one), undefined);
       const id = nearest && labelOf(nearest, 'trace:id');
       if (id) {
         show({ p: 'trace', id });
@@ -151,7 +162,7 @@ export function Chart({ series, range, unit, title, bad = false, height = 190, t
           aria-valuenow={Math.round((at ?? end) / 1000)}
           aria-valuetext={`${time(at ?? end)}: ${shown.map((line) => `${line.name} ${values(line)}`).join(', ')}`}
           onKeyDown={pressed}
-          onBlur={() => choose(undefined)}
+          onBlur={() => cursor.set(undefined)}
         />
         {width > 0 && (
           <svg
@@ -168,7 +179,7 @@ export function Chart({ series, range, unit, title, bad = false, height = 190, t
             onPointerUp={finish}
             onPointerLeave={() => {
               setFrom(undefined);
-              choose(undefined);
+              cursor.set(undefined);
             }}
           >
             {levels.map((level) => (
@@ -188,26 +199,58 @@ export function Chart({ series, range, unit, title, bad = false, height = 190, t
               <g class={`series ${bad ? 'bad' : line.look.class}`} style={line.look.style} key={line.name}>
                 {shown.length === 1 && <path class="below" d={areaOf(line, x, y)} />}
                 <path class="line" d={pathOf(line, x, y)} />
-                {runs(line).map(([i, next]) => next === undefined && <circle class="here" cx={x(line.times[i!]!)} cy={y(line.values[i!]!)} r={3.5} />)}
+                {runs(line).map(
+                  ([i, next]) =>
+                    next === undefined && (
+                      <circle class="here" cx={x(line.times[i!]!)} cy={y(line.values[i!]!)} r={3.5} />
+                    ),
+                )}
                 {at !== undefined && Number.isFinite(line.values[indexAt(line, at)]) && (
-                  <circle class="here" cx={x(line.times[indexAt(line, at)]!)} cy={y(line.values[indexAt(line, at)]!)} r={3.5} />
+                  <circle
+                    class="here"
+                    cx={x(line.times[indexAt(line, at)]!)}
+                    cy={y(line.values[indexAt(line, at)]!)}
+                    r={3.5}
+                  />
                 )}
               </g>
             ))}
             {at !== undefined && (
               <g class="now">
                 <line x1={x(at)} x2={x(at)} y1={TOP} y2={height - BOTTOM} />
-                <rect x={Math.min(Math.max(x(at), left + 30), width - 34) - 32} y={height - 19} width={64} height={18} rx={4} />
+                <rect
+                  x={Math.min(Math.max(x(at), left + 30), width - 34) - 32}
+                  y={height - 19}
+                  width={64}
+                  height={18}
+                  rx={4}
+                />
                 <text x={Math.min(Math.max(x(at), left + 30), width - 34)} y={height - 6} text-anchor="middle">
                   {time(at).slice(-8)}
                 </text>
               </g>
             )}
-            {from !== undefined && at !== undefined && <rect class="drawn" x={Math.min(x(from), x(at))} width={Math.abs(x(at) - x(from))} y={TOP} height={height - TOP - BOTTOM} />}
+            {from !== undefined && at !== undefined && (
+              <rect
+                class="drawn"
+                x={Math.min(x(from), x(at))}
+                width={Math.abs(x(at) - x(from))}
+                y={TOP}
+                height={height - TOP - BOTTOM}
+              />
+            )}
             {shown.map((line) => (
               <g class={`series ${bad ? 'bad' : line.look.class}`} style={line.look.style}>
                 {spread(line.exemplars, MOST_EXAMPLES / shown.length).map((exemplar) => (
-                  <Example exemplar={exemplar} cx={x(Number(exemplar.timestampMs))} cy={y(unit === 'seconds' ? Math.min(exemplar.value ?? 0, highest) : (line.values[indexAt(line, Number(exemplar.timestampMs))] ?? 0))} />
+                  <Example
+                    exemplar={exemplar}
+                    cx={x(Number(exemplar.timestampMs))}
+                    cy={y(
+                      unit === 'seconds'
+                        ? Math.min(exemplar.value ?? 0, highest)
+                        : (line.values[indexAt(line, Number(exemplar.timestampMs))] ?? 0),
+                    )}
+                  />
                 ))}
               </g>
             ))}
@@ -260,20 +303,7 @@ function zoom({ start, end }: Range): void {
 }
 
 // All charts of a page share one cursor time.
-const listeners = new Set<(at: number | undefined) => void>();
-
-function choose(at: number | undefined): void {
-  listeners.forEach((listener) => listener(at));
-}
-
-function useChosenTime(): number | undefined {
-  const [at, setAt] = useState<number>();
-  useEffect(() => {
-    listeners.add(setAt);
-    return () => void listeners.delete(setAt);
-  }, []);
-  return at;
-}
+const cursor = new Store<number | undefined>(undefined);
 
 function lineOf(series: Series, index: number, range: Range): Line {
   const start = range.start * 1000;
@@ -282,7 +312,12 @@ function lineOf(series: Series, index: number, range: Range): Line {
   const service = labels.length === 1 && labels[0]!.key.endsWith('service.name') ? textOf(labels[0]!.value) : undefined;
   const samples = (series.samples ?? []).filter(({ timestampMs }) => Number(timestampMs) >= start);
   return {
-    name: labels.map(({ key, value }) => (key === 'p' ? `p${Number((100 * Number(textOf(value))).toFixed(3))}` : textOf(value) || 'none')).join(' · ') || 'all',
+    name:
+      labels
+        .map(({ key, value }) =>
+          key === 'p' ? `p${Number((100 * Number(textOf(value))).toFixed(3))}` : textOf(value) || 'none',
+        )
+        .join(' · ') || 'all',
     look:
       labels.length === 0
         ? { class: 'plain' }
@@ -334,7 +369,10 @@ function pathOf(line: Line, x: Place, y: Place): string {
 
 function areaOf(line: Line, x: Place, y: Place): string {
   return runs(line)
-    .map((run) => `M${x(line.times[run[0]!]!)} ${y(0)}L${run.map((i) => `${x(line.times[i]!).toFixed(1)} ${y(line.values[i]!).toFixed(1)}`).join('L')}L${x(line.times[run.at(-1)!]!)} ${y(0)}z`)
+    .map(
+      (run) =>
+        `M${x(line.times[run[0]!]!)} ${y(0)}L${run.map((i) => `${x(line.times[i]!).toFixed(1)} ${y(line.values[i]!).toFixed(1)}`).join('L')}L${x(line.times[run.at(-1)!]!)} ${y(0)}z`,
+    )
     .join('');
 }
 

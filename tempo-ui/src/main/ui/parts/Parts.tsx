@@ -20,7 +20,15 @@ export function Service({ name }: { name: string }) {
   );
 }
 
-export function Copy({ text, label, children }: { text: string | (() => string); label: string; children: ComponentChildren }) {
+export function Copy({
+  text,
+  label,
+  children,
+}: {
+  text: string | (() => string);
+  label: string;
+  children: ComponentChildren;
+}) {
   const [done, setDone] = useState(false);
   const copy = async () => {
     await copyText(typeof text === 'string' ? text : text());
@@ -28,7 +36,13 @@ export function Copy({ text, label, children }: { text: string | (() => string);
     setTimeout(() => setDone(false), 1500);
   };
   return (
-    <button type="button" class="quiet" aria-label={typeof children === 'string' ? undefined : label} title={label} onClick={copy}>
+    <button
+      type="button"
+      class="quiet"
+      aria-label={typeof children === 'string' ? undefined : label}
+      title={label}
+      onClick={copy}
+    >
       {done ? 'Copied' : children}
     </button>
   );
@@ -36,7 +50,15 @@ export function Copy({ text, label, children }: { text: string | (() => string);
 
 export function CopyIcon() {
   return (
-    <svg width="14" height="14" viewBox="0 0 14 14" fill="none" stroke="currentColor" stroke-width="1.3" aria-hidden="true">
+    <svg
+      width="14"
+      height="14"
+      viewBox="0 0 14 14"
+      fill="none"
+      stroke="currentColor"
+      stroke-width="1.3"
+      aria-hidden="true"
+    >
       <rect x="4.5" y="4.5" width="8" height="8" rx="1.5" />
       <path d="M9.5 4.5v-2a1 1 0 0 0-1-1h-6a1 1 0 0 0-1 1v6a1 1 0 0 0 1 1h2" />
     </svg>
@@ -76,7 +98,9 @@ export function Problem({ failure }: { failure: unknown }) {
 
 /** A notice that the page covers less than the requested time range. */
 export function OnlyTheLast({ length }: { length: string | undefined }) {
-  return length === undefined ? null : <p class="note">{`This shows the last ${length} of the time: metrics queries cover no more.`}</p>;
+  return length === undefined ? null : (
+    <p class="note">{`This shows the last ${length} of the time: metrics queries cover no more.`}</p>
+  );
 }
 
 function TenantForm() {

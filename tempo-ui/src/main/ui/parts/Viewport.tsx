@@ -37,10 +37,16 @@ export function Viewport({ label, width: wide, height: high, children }: Props) 
   const now = moved ?? { scale: least, x: (width - wide * least) / 2, y: (height - high * least) / 2 };
   // The centre of the viewport stays within the picture.
   const move = ({ scale, x, y }: Transform) =>
-    setMoved({ scale, x: Math.min(width / 2, Math.max(width / 2 - wide * scale, x)), y: Math.min(height / 2, Math.max(height / 2 - high * scale, y)) });
+    setMoved({
+      scale,
+      x: Math.min(width / 2, Math.max(width / 2 - wide * scale, x)),
+      y: Math.min(height / 2, Math.max(height / 2 - high * scale, y)),
+    });
   const zoom = (factor: number, x = width / 2, y = height / 2) => {
     const scale = Math.min(LARGEST, now.scale * factor);
-    return scale <= least ? setMoved(undefined) : move({ scale, x: x - ((x - now.x) * scale) / now.scale, y: y - ((y - now.y) * scale) / now.scale });
+    return scale <= least
+      ? setMoved(undefined)
+      : move({ scale, x: x - ((x - now.x) * scale) / now.scale, y: y - ((y - now.y) * scale) / now.scale });
   };
   const keys: Record<string, () => void> = {
     '+': () => zoom(STEP),
@@ -77,10 +83,18 @@ export function Viewport({ label, width: wide, height: high, children }: Props) 
         onPointerDown={({ clientX: x, clientY: y }) => (drag.current = { x, y, from: now, dragged: false })}
         onPointerMove={(event) => {
           const start = drag.current;
-          if (start && event.buttons === 1 && (start.dragged ||= Math.hypot(event.clientX - start.x, event.clientY - start.y) > DRAGGED)) {
+          if (
+            start &&
+            event.buttons === 1 &&
+            (start.dragged ||= Math.hypot(event.clientX - start.x, event.clientY - start.y) > DRAGGED)
+          ) {
             // With pointer capture, the end of a drag does not click a link.
             event.currentTarget.setPointerCapture(event.pointerId);
-            move({ ...start.from, x: start.from.x + event.clientX - start.x, y: start.from.y + event.clientY - start.y });
+            move({
+              ...start.from,
+              x: start.from.x + event.clientX - start.x,
+              y: start.from.y + event.clientY - start.y,
+            });
           }
         }}
         onPointerUp={() => (drag.current = undefined)}
@@ -93,7 +107,13 @@ export function Viewport({ label, width: wide, height: high, children }: Props) 
         )}
       </div>
       <p class="zoom">
-        <button type="button" class="icon" aria-label="Zoom in" title="Zoom in (+, or Ctrl and the wheel)" onClick={() => zoom(STEP)}>
+        <button
+          type="button"
+          class="icon"
+          aria-label="Zoom in"
+          title="Zoom in (+, or Ctrl and the wheel)"
+          onClick={() => zoom(STEP)}
+        >
           +
         </button>
         <button type="button" class="icon" aria-label="Zoom out" title="Zoom out (−)" onClick={() => zoom(1 / STEP)}>

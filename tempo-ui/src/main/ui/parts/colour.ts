@@ -11,7 +11,10 @@ const KEY = 'tempo-colours';
 const MOST_KEPT = 200;
 
 const assigned = new Map<string, number>(stored());
-const uses = Array.from({ length: COLOURS }, (_, index) => [...assigned.values()].filter((one) => one === index).length);
+const uses = Array.from(
+  { length: COLOURS },
+  (_, index) => [...assigned.values()].filter((one) => one === index).length,
+);
 
 function stored(): [string, number][] {
   try {

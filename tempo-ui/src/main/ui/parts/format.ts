@@ -32,7 +32,10 @@ export function spanDuration(nanos: number): string {
 
 /** A time in a trace, from unix nanoseconds: with all digits if the user asks for them. */
 export function spanTime(nanos: bigint): string {
-  return time(Number(nanos / 1_000_000n), true) + (currentSettings().nanos ? String(nanos % 1_000_000n).padStart(6, '0') : '');
+  return (
+    time(Number(nanos / 1_000_000n), true) +
+    (currentSettings().nanos ? String(nanos % 1_000_000n).padStart(6, '0') : '')
+  );
 }
 
 /** A signed duration, such as `+1.24 s`. */
@@ -53,7 +56,10 @@ export function zoneOffset(millis: number): number {
 
 /** A short name of the preferred zone, such as `UTC` or `Berlin`. */
 export function zoneName(): string {
-  return new Intl.DateTimeFormat('en', { timeZone: zone() }).resolvedOptions().timeZone.replace(/^.*\//, '').replaceAll('_', ' ');
+  return new Intl.DateTimeFormat('en', { timeZone: zone() })
+    .resolvedOptions()
+    .timeZone.replace(/^.*\//, '')
+    .replaceAll('_', ' ');
 }
 
 const CLOCK = { hour: '2-digit', minute: '2-digit', second: '2-digit', hour12: false } as const;
@@ -140,10 +146,15 @@ export function amount(value: number, unit: Unit): string {
     return duration(unit === 'seconds' ? value * 1e9 : value);
   }
   if (unit === 'share') {
-    return value > 0.99 && value < 1 ? `${Math.floor(1000 * value) / 10}%` : `${Number((100 * value).toPrecision(value < 1 ? 2 : 3))}%`;
+    return value > 0.99 && value < 1
+      ? `${Math.floor(1000 * value) / 10}%`
+      : `${Number((100 * value).toPrecision(value < 1 ? 2 : 3))}%`;
   }
   const size = Math.abs(value);
-  const short = unit === 'count' && size < 10_000 && Number.isInteger(value) ? value.toLocaleString('en') : (size >= 10_000 ? COMPACT : size < 1 ? FRACTION : PLAIN).format(value);
+  const short =
+    unit === 'count' && size < 10_000 && Number.isInteger(value)
+      ? value.toLocaleString('en')
+      : (size >= 10_000 ? COMPACT : size < 1 ? FRACTION : PLAIN).format(value);
   return unit === 'per second' ? `${short}/s` : short;
 }
 

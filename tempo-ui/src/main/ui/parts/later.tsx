@@ -24,6 +24,10 @@ export function later(load: () => Promise<FunctionComponent>): FunctionComponent
         );
       }
     }, []);
-    return View ? <View /> : failed ? <Problem failure="This view cannot be loaded. Load the page again: there may be a newer version." /> : null;
+    return View ? (
+      <View />
+    ) : failed ? (
+      <Problem failure="This view cannot be loaded. Load the page again: there may be a newer version." />
+    ) : null;
   };
 }

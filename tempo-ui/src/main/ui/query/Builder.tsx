@@ -29,7 +29,8 @@ export function Builder({ query, range, onRun }: Props) {
     return <p class="builder hint">This query is more than a list of conditions: edit its text.</p>;
   }
   const run = (changed: Condition[]) => onRun(written({ ...stages, spans: queryOf(changed) }));
-  const find = (field: string, operator: string) => conditions.find((c) => c.field === field && c.operator === operator);
+  const find = (field: string, operator: string) =>
+    conditions.find((c) => c.field === field && c.operator === operator);
   const front = [find(SERVICE, '='), find('name', '='), find('status', '='), find('duration', '>=')];
   const [service, name, status, least] = front;
   const set = (old: Condition | undefined, field: string, operator: string, value: string) => {
@@ -43,8 +44,22 @@ export function Builder({ query, range, onRun }: Props) {
       <button type="button" class="quiet narrow" aria-expanded={open} onClick={() => setOpen(!open)}>
         Filters
       </button>
-      <ValueField label="Service" field={SERVICE} value={service?.value} others={queryOf(without(service))} range={range} onSet={(v) => set(service, SERVICE, '=', v)} />
-      <ValueField label="Operation" field="name" value={name?.value} others={queryOf(without(name))} range={range} onSet={(v) => set(name, 'name', '=', v)} />
+      <ValueField
+        label="Service"
+        field={SERVICE}
+        value={service?.value}
+        others={queryOf(without(service))}
+        range={range}
+        onSet={(v) => set(service, SERVICE, '=', v)}
+      />
+      <ValueField
+        label="Operation"
+        field="name"
+        value={name?.value}
+        others={queryOf(without(name))}
+        range={range}
+        onSet={(v) => set(name, 'name', '=', v)}
+      />
       <label>
         <span>Status</span>
         <select value={status?.value ?? ''} onChange={(event) => set(status, 'status', '=', event.currentTarget.value)}>
@@ -73,7 +88,11 @@ export function Builder({ query, range, onRun }: Props) {
       {rest.map((condition) => (
         <span class="chip">
           <code>{conditionText(condition)}</code>
-          <button type="button" aria-label={`Remove ${condition.field || condition.value}`} onClick={() => run(without(condition))}>
+          <button
+            type="button"
+            aria-label={`Remove ${condition.field || condition.value}`}
+            onClick={() => run(without(condition))}
+          >
             ×
           </button>
         </span>
@@ -114,7 +133,15 @@ function ValueField({ label, field, value, others, range, onSet }: ValueProps) {
   );
 }
 
-function NewCondition({ query, range, onAdd }: { query: string; range: () => Range; onAdd(condition: Condition): void }) {
+function NewCondition({
+  query,
+  range,
+  onAdd,
+}: {
+  query: string;
+  range: () => Range;
+  onAdd(condition: Condition): void;
+}) {
   const id = useId();
   const [open, setOpen] = useState(false);
   const [names, setNames] = useState<string[]>([]);

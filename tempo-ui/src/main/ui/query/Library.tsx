@@ -69,12 +69,18 @@ export function Library({ query, onRun }: { query: string; onRun(query: string):
       }}
       onFocusOut={(event) => {
         // Focus is also lost while the file dialog is open, but then the element remains the active element.
-        if (!menu.current!.contains(event.relatedTarget as Node | null) && !menu.current!.contains(document.activeElement)) {
+        if (
+          !menu.current!.contains(event.relatedTarget as Node | null) &&
+          !menu.current!.contains(document.activeElement)
+        ) {
           close();
         }
       }}
     >
-      <summary aria-label={known ? `Saved as ${known.name}` : 'Saved and recent queries'} title="Saved and recent queries">
+      <summary
+        aria-label={known ? `Saved as ${known.name}` : 'Saved and recent queries'}
+        title="Saved and recent queries"
+      >
         {known ? '★' : '☆'}
       </summary>
       <div tabIndex={-1}>
@@ -125,7 +131,13 @@ export function Library({ query, onRun }: { query: string; onRun(query: string):
         <footer>
           <span>Queries stay in this browser.</span>
           {saved.length > 0 && (
-            <button type="button" class="quiet" onClick={() => saveFile(new Blob([JSON.stringify(saved, null, 2)], { type: 'application/json' }), 'queries.json')}>
+            <button
+              type="button"
+              class="quiet"
+              onClick={() =>
+                saveFile(new Blob([JSON.stringify(saved, null, 2)], { type: 'application/json' }), 'queries.json')
+              }
+            >
               Export
             </button>
           )}

@@ -36,14 +36,19 @@ export function QueryBox(props: Props) {
         return;
       }
       const focused = document.activeElement === field;
-      opened = openEditor(host.current!, field.value, focused ? { from: field.selectionStart, to: field.selectionEnd } : undefined, {
-        label: LABEL,
-        placeholder: HINT,
-        complete: (typed, cursor, asked) => complete(typed, cursor, asked, latest.current.range()),
-        onChange: (typed) => latest.current.onChange(typed),
-        onRun: (typed) => latest.current.onRun(typed),
-        onPaste: (pasted) => Boolean(traceIdIn(pasted)) && (latest.current.onRun(pasted), true),
-      });
+      opened = openEditor(
+        host.current!,
+        field.value,
+        focused ? { from: field.selectionStart, to: field.selectionEnd } : undefined,
+        {
+          label: LABEL,
+          placeholder: HINT,
+          complete: (typed, cursor, asked) => complete(typed, cursor, asked, latest.current.range()),
+          onChange: (typed) => latest.current.onChange(typed),
+          onRun: (typed) => latest.current.onRun(typed),
+          onPaste: (pasted) => Boolean(traceIdIn(pasted)) && (latest.current.onRun(pasted), true),
+        },
+      );
       setEditor(opened);
     });
     return () => {
@@ -81,7 +86,12 @@ export function QueryBox(props: Props) {
           }}
         />
       )}
-      <p class="mistake" role="alert" hidden={!mistake?.message} style={{ paddingLeft: `max(0px, min(${left - 12}px, 100% - 28em))` }}>
+      <p
+        class="mistake"
+        role="alert"
+        hidden={!mistake?.message}
+        style={{ paddingLeft: `max(0px, min(${left - 12}px, 100% - 28em))` }}
+      >
         {mistake?.message}
       </p>
     </div>

@@ -49,7 +49,10 @@ const KNOWN: Partial<Record<Wanted, Suggestion[]>> = {
     { text: '> {', about: 'and their children' },
     { text: '&& {', about: 'and others in the trace' },
   ],
-  hint: [{ text: 'order="duration")', about: 'longest traces first' }, { text: 'sample=true)', about: 'count only a part' }],
+  hint: [
+    { text: 'order="duration")', about: 'longest traces first' },
+    { text: 'sample=true)', about: 'count only a part' },
+  ],
 };
 
 const DURATIONS = ['100ms', '500ms', '1s', '5s', '10s'];
@@ -70,9 +73,17 @@ export async function complete(text: string, cursor: number, asked: boolean, ran
   }
   const typed = place.typed.replace(/^"/, '').toLowerCase();
   const options = KNOWN[wanted] ?? (await fromServer(place, typed, range)).map((text) => ({ text }));
-  const fitting = options.filter((option) => option.text.toLowerCase().includes(typed) && option.text !== text.slice(from, to));
+  const fitting = options.filter(
+    (option) => option.text.toLowerCase().includes(typed) && option.text !== text.slice(from, to),
+  );
   // Prefix matches come first; the rest keep their order.
-  const rank = (option: Suggestion) => (option.text.toLowerCase().replace(/^"|^(resource|span)\./, '').startsWith(typed) ? 0 : 1);
+  const rank = (option: Suggestion) =>
+    option.text
+      .toLowerCase()
+      .replace(/^"|^(resource|span)\./, '')
+      .startsWith(typed)
+      ? 0
+      : 1;
   const space = text[to] === ' ' ? '' : ' ';
   return {
     from,

@@ -47,8 +47,11 @@ function conditionIn(query: string, part: Token[]): Condition | undefined {
   if (first && (part.length === 1 ? first.kind === 'string' : first.text === '(')) {
     return { field: '', operator: '', value: query.slice(first.from, part.at(-1)!.to) };
   }
-  const isComparison = part.length === 3 && first!.kind === 'word' && COMPARISONS.includes(operator!.text) && isValue(value!);
-  return isComparison ? { field: SAME[first!.text] ?? first!.text, operator: operator!.text, value: value!.text } : undefined;
+  const isComparison =
+    part.length === 3 && first!.kind === 'word' && COMPARISONS.includes(operator!.text) && isValue(value!);
+  return isComparison
+    ? { field: SAME[first!.text] ?? first!.text, operator: operator!.text, value: value!.text }
+    : undefined;
 }
 
 function isValue(token: Token): boolean {
@@ -72,7 +75,10 @@ export function filterOf(query: string): Condition[] | undefined {
 /** Whether a query is about whole traces, rather than specific spans in them. */
 export function wantsTraces(query: string): boolean {
   const { spans, columns } = stagesOf(query);
-  return columns.length === 0 && (conditionsOf(spans)?.every(({ field }) => /^(trace:|traceDuration$|root)/.test(field)) ?? false);
+  return (
+    columns.length === 0 &&
+    (conditionsOf(spans)?.every(({ field }) => /^(trace:|traceDuration$|root)/.test(field)) ?? false)
+  );
 }
 
 /** Narrows a query with additional conditions. */

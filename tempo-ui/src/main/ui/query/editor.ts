@@ -1,8 +1,25 @@
-import { acceptCompletion, autocompletion, closeBrackets, closeBracketsKeymap, completionStatus, moveCompletionSelection, selectedCompletionIndex, startCompletion } from '@codemirror/autocomplete';
+import {
+  acceptCompletion,
+  autocompletion,
+  closeBrackets,
+  closeBracketsKeymap,
+  completionStatus,
+  moveCompletionSelection,
+  selectedCompletionIndex,
+  startCompletion,
+} from '@codemirror/autocomplete';
 import { defaultKeymap, history, historyKeymap, insertNewline } from '@codemirror/commands';
 import { bracketMatching } from '@codemirror/language';
 import { EditorState, StateEffect, StateField, type Range } from '@codemirror/state';
-import { Decoration, EditorView, highlightSpecialChars, keymap, placeholder, tooltips, type DecorationSet } from '@codemirror/view';
+import {
+  Decoration,
+  EditorView,
+  highlightSpecialChars,
+  keymap,
+  placeholder,
+  tooltips,
+  type DecorationSet,
+} from '@codemirror/view';
 
 import { visible } from '../api/values';
 import type { Completion } from './completion';
@@ -57,7 +74,11 @@ export function openEditor(host: HTMLElement, text: string, selection: Part | un
           override: [
             async ({ state, pos, explicit }) => {
               const { options, ...part } = await settings.complete(state.doc.toString(), pos, explicit);
-              const shown = options.map(({ text, label, about }) => ({ label: text, displayLabel: visible(label ?? text.trim()), detail: about }));
+              const shown = options.map(({ text, label, about }) => ({
+                label: text,
+                displayLabel: visible(label ?? text.trim()),
+                detail: about,
+              }));
               return shown.length > 0 ? { ...part, options: shown, filter: false } : null;
             },
           ],
@@ -74,7 +95,12 @@ export function openEditor(host: HTMLElement, text: string, selection: Part | un
         highlightSpecialChars(),
         placeholder(settings.placeholder),
         EditorView.lineWrapping,
-        EditorView.contentAttributes.of({ 'aria-label': settings.label, spellcheck: 'false', autocapitalize: 'off', autocorrect: 'off' }),
+        EditorView.contentAttributes.of({
+          'aria-label': settings.label,
+          spellcheck: 'false',
+          autocapitalize: 'off',
+          autocorrect: 'off',
+        }),
         EditorView.updateListener.of((update) => update.docChanged && settings.onChange(update.state.doc.toString())),
         EditorView.domEventHandlers({
           focus: (_, view) => {
@@ -108,7 +134,10 @@ export function openEditor(host: HTMLElement, text: string, selection: Part | un
     },
     set text(text) {
       if (text !== this.text) {
-        view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text }, selection: { anchor: text.length } });
+        view.dispatch({
+          changes: { from: 0, to: view.state.doc.length, insert: text },
+          selection: { anchor: text.length },
+        });
       }
     },
     underline(part) {
@@ -130,7 +159,10 @@ function acceptChosen(view: EditorView): boolean {
 
 /** Accepts the selected suggestion, or the first. Without suggestions, the key moves the focus out of the field. */
 function acceptFirst(view: EditorView): boolean {
-  return completionStatus(view.state) === 'active' && (acceptChosen(view) || (moveCompletionSelection(true)(view) && acceptCompletion(view)));
+  return (
+    completionStatus(view.state) === 'active' &&
+    (acceptChosen(view) || (moveCompletionSelection(true)(view) && acceptCompletion(view)))
+  );
 }
 
 const colours = StateField.define<DecorationSet>({
@@ -157,7 +189,9 @@ const mistake = StateField.define<DecorationSet>({
   update(marks, change) {
     for (const effect of change.effects) {
       if (effect.is(setMistake)) {
-        return effect.value ? Decoration.set(Decoration.mark({ class: 'wrong' }).range(effect.value.from, effect.value.to)) : Decoration.none;
+        return effect.value
+          ? Decoration.set(Decoration.mark({ class: 'wrong' }).range(effect.value.from, effect.value.to))
+          : Decoration.none;
       }
     }
     return change.docChanged ? Decoration.none : marks;
@@ -187,9 +221,26 @@ const look = EditorView.theme({
     background: 'var(--panel)',
     boxShadow: '0 10px 34px rgb(0 0 0 / 0.18)',
   },
-  '.cm-tooltip.cm-tooltip-autocomplete > ul': { maxHeight: '300px', minWidth: '220px', padding: '5px', font: '13px/20px var(--mono)' },
-  '.cm-tooltip.cm-tooltip-autocomplete > ul > li': { display: 'flex', gap: '24px', padding: '4px 10px', borderRadius: '5px' },
-  '.cm-tooltip.cm-tooltip-autocomplete > ul > li[aria-selected]': { background: 'var(--accent-wash)', color: 'var(--accent)' },
+  '.cm-tooltip.cm-tooltip-autocomplete > ul': {
+    maxHeight: '300px',
+    minWidth: '220px',
+    padding: '5px',
+    font: '13px/20px var(--mono)',
+  },
+  '.cm-tooltip.cm-tooltip-autocomplete > ul > li': {
+    display: 'flex',
+    gap: '24px',
+    padding: '4px 10px',
+    borderRadius: '5px',
+  },
+  '.cm-tooltip.cm-tooltip-autocomplete > ul > li[aria-selected]': {
+    background: 'var(--accent-wash)',
+    color: 'var(--accent)',
+  },
   '.cm-completionLabel': { overflow: 'hidden', textOverflow: 'ellipsis' },
-  '.cm-completionDetail': { margin: '0 0 0 auto', color: 'var(--soft)', font: '12.5px/20px Inter, system-ui, sans-serif' },
+  '.cm-completionDetail': {
+    margin: '0 0 0 auto',
+    color: 'var(--soft)',
+    font: '12.5px/20px Inter, system-ui, sans-serif',
+  },
 });

@@ -2,10 +2,10 @@ import { useEffect, useState } from 'preact/hooks';
 
 import { ApiError, askJson, type Place } from '../api/client';
 import { fieldNames } from '../api/tags';
-import type { Range } from '../state/range';
 import { useAnswer } from '../state/answer';
+import type { Range } from '../state/range';
 import { measures } from './stages';
-import { mended } from './typed';
+import { withCorrections } from './typed';
 import { withoutWords } from './words';
 
 /** A range of the text, and the server's error message for it. */
@@ -31,7 +31,13 @@ export function useMistake(text: string, refused: boolean): Mistake | undefined 
         (reason: unknown) => {
           if (!control.signal.aborted) {
             const place = reason instanceof ApiError ? reason.place : undefined;
-            setChecked({ text, mistake: place && { ...partAt(text, place), message: (reason as ApiError).message.replace(/^parse error: /, '') } });
+            setChecked({
+              text,
+              mistake: place && {
+                ...partAt(text, place),
+                message: (reason as ApiError).message.replace(/^parse error: /, ''),
+              },
+            });
           }
         },
       );
@@ -51,10 +57,10 @@ export function useMistake(text: string, refused: boolean): Mistake | undefined 
 export function useCorrection(query: string, range: () => Range): string | undefined {
   const { value, running } = useAnswer(
     async (signal) => {
-      if (mended(query, []) === query) {
+      if (withCorrections(query, []) === query) {
         return undefined;
       }
-      const corrected = mended(query, await fieldNames('', range()));
+      const corrected = withCorrections(query, await fieldNames('', range()));
       await check(corrected, signal);
       return corrected;
     },
@@ -65,7 +71,11 @@ export function useCorrection(query: string, range: () => Range): string | undef
 
 /** Validates a query on the server. The range is so old that no data is read. */
 function check(query: string, signal: AbortSignal): Promise<unknown> {
-  return askJson(measures(query) ? 'api/metrics/query' : 'api/search', { q: withoutWords(query), start: 1, end: 2 }, signal);
+  return askJson(
+    measures(query) ? 'api/metrics/query' : 'api/search',
+    { q: withoutWords(query), start: 1, end: 2 },
+    signal,
+  );
 }
 
 /**
@@ -73,7 +83,11 @@ function check(query: string, signal: AbortSignal): Promise<unknown> {
  * last non-blank character.
  */
 export function partAt(text: string, { line, column, length }: Place): { from: number; to: number } {
-  const start = text.split('\n').slice(0, line - 1).join('\n').length + (line > 1 ? 1 : 0);
+  const start =
+    text
+      .split('\n')
+      .slice(0, line - 1)
+      .join('\n').length + (line > 1 ? 1 : 0);
   const points = [...text.slice(start)];
   const from = start + points.slice(0, column - 1).join('').length;
   const to = from + points.slice(column - 1, column - 1 + length).join('').length;

@@ -1,7 +1,17 @@
 import { COMPARISONS, wordsOf, type Token } from './tokens';
 
 /** The kind of token expected at the cursor: a field, a value to compare it with, and so on. */
-export type Wanted = 'query' | 'words' | 'field' | 'comparison' | 'value' | 'more conditions' | 'stage' | 'more stages' | 'hint' | 'nothing';
+export type Wanted =
+  | 'query'
+  | 'words'
+  | 'field'
+  | 'comparison'
+  | 'value'
+  | 'more conditions'
+  | 'stage'
+  | 'more stages'
+  | 'hint'
+  | 'nothing';
 
 export interface Place {
   wanted: Wanted;
@@ -18,7 +28,9 @@ export interface Place {
 
 export function placeAt(text: string, cursor: number): Place {
   const tokens = wordsOf(text);
-  const current = tokens.find((token) => token.from < cursor && cursor <= token.to && !['operator', 'brace'].includes(token.kind));
+  const current = tokens.find(
+    (token) => token.from < cursor && cursor <= token.to && !['operator', 'brace'].includes(token.kind),
+  );
   const [from, to] = current ? [current.from, current.to] : [cursor, cursor];
   const before = tokens.filter((token) => token.to <= from);
   const place = { from, to, typed: text.slice(from, cursor), field: '', others: '' };
@@ -50,7 +62,7 @@ function outside(before: Token[], last: Token | undefined, typing: boolean): Wan
   }
   // Parentheses contain fields, or hints after "with".
   let depth = 0;
-  const open = before.findLastIndex(({ text }) => text === ')' ? (depth++, false) : text === '(' && depth-- === 0);
+  const open = before.findLastIndex(({ text }) => (text === ')' ? (depth++, false) : text === '(' && depth-- === 0));
   const called = before[open - 1];
   if (open >= 0 && called?.kind === 'word') {
     return !['(', ','].includes(last!.text) ? 'nothing' : called.text === 'with' ? 'hint' : 'field';

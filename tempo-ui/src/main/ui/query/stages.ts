@@ -21,7 +21,9 @@ export function stagesOf(query: string): Stages {
   const before = tokens.filter((token) => token.to <= end);
   const select = before.findLastIndex((token, i) => token.text === 'select' && before[i - 1]?.text === '|');
   const fields = before.slice(select + 2, -1);
-  const plain = before.at(-1)?.text === ')' && fields.every(({ kind, text }, i) => (i % 2 === 0 ? kind === 'word' || kind === 'keyword' : text === ','));
+  const plain =
+    before.at(-1)?.text === ')' &&
+    fields.every(({ kind, text }, i) => (i % 2 === 0 ? kind === 'word' || kind === 'keyword' : text === ','));
   const columns = select > 0 && plain ? fields.filter((_, i) => i % 2 === 0).map(({ text }) => text) : [];
   return {
     spans: query.slice(0, columns.length > 0 ? before[select - 1]!.from : end).trim(),
@@ -45,7 +47,8 @@ export function measures(query: string): boolean {
 /** Whether it computes series from other series, and so has no spans of its own. */
 export function calculates(query: string): boolean {
   const tokens = wordsOf(query);
-  const open = (part: Token[]) => part.filter(({ text }) => text === '(').length - part.filter(({ text }) => text === ')').length;
+  const open = (part: Token[]) =>
+    part.filter(({ text }) => text === '(').length - part.filter(({ text }) => text === ')').length;
   const at = measureAt(tokens);
   return at >= 0 && open(tokens.slice(0, at)) > 0;
 }

@@ -19,16 +19,23 @@ const PIECES: [Kind, RegExp][] = [
   ['other', /[^]/y],
 ];
 
-const KEYWORDS = new Set('true false nil error ok unset server client producer consumer internal unspecified'.split(' '));
+const KEYWORDS = new Set(
+  'true false nil error ok unset server client producer consumer internal unspecified'.split(' '),
+);
 
 export function tokenize(query: string): Token[] {
   const tokens: Token[] = [];
-  for (let from = 0; from < query.length; ) {
+  for (let from = 0; from < query.length;) {
     for (const [kind, piece] of PIECES) {
       piece.lastIndex = from;
       const text = piece.exec(query)?.[0];
       if (text) {
-        tokens.push({ kind: kind === 'word' && KEYWORDS.has(text) ? 'keyword' : kind, text, from, to: from + text.length });
+        tokens.push({
+          kind: kind === 'word' && KEYWORDS.has(text) ? 'keyword' : kind,
+          text,
+          from,
+          to: from + text.length,
+        });
         from += text.length;
         break;
       }

@@ -12,7 +12,8 @@ const TERM = new RegExp(`${FIELD_AND_OPERATOR}(${STRING}|'[^']*'|\\S+)|${STRING}
 /** In TraceQL: a comparison, or a string that is skipped. */
 const COMPARISON = new RegExp(`${FIELD_AND_OPERATOR}(${STRING}|'[^']*'|[^\\s(){}&|]+)|${STRING}`, 'gu');
 
-const VALID_FIELD = /^(\.|(parent|span|resource|event|link|instrumentation)\.|(span|trace|event|link|instrumentation):)|^(name|status|statusMessage|duration|kind|traceDuration|rootName|rootServiceName|nestedSet\w+)$/;
+const VALID_FIELD =
+  /^(\.|(parent|span|resource|event|link|instrumentation)\.|(span|trace|event|link|instrumentation):)|^(name|status|statusMessage|duration|kind|traceDuration|rootName|rootServiceName|nestedSet\w+)$/;
 const SHORT_NAMES = new Map([
   ['service', 'resource.service.name'],
   ['service.name', 'resource.service.name'],
@@ -26,7 +27,9 @@ export function scoped(field: string, names: string[]): string | undefined {
   if (VALID_FIELD.test(field)) {
     return field;
   }
-  const found = ['span', 'resource', 'event', 'link'].map((scope) => fieldName(scope, field)).filter((name) => names.includes(name));
+  const found = ['span', 'resource', 'event', 'link']
+    .map((scope) => fieldName(scope, field))
+    .filter((name) => names.includes(name));
   return found[1]?.startsWith('resource.') ? fieldName('', field) : (found[0] ?? SHORT_NAMES.get(field));
 }
 
@@ -47,7 +50,10 @@ function literalFor(field: string, operator: string, value: string): string {
   if (/^["`]/.test(value)) {
     return value;
   }
-  const isText = bare !== value || operator.endsWith('~') || (value !== 'nil' && /^(span:)?(name|statusMessage)$|\.service\.name$|:(id|parentID)$/.test(field));
+  const isText =
+    bare !== value ||
+    operator.endsWith('~') ||
+    (value !== 'nil' && /^(span:)?(name|statusMessage)$|\.service\.name$|:(id|parentID)$/.test(field));
   return !isText && CONSTANT.test(value) ? value : JSON.stringify(bare);
 }
 
@@ -66,7 +72,7 @@ export function understood(typed: string, names: string[] = []): string {
     return text;
   }
   if (tokenize(text).some((token) => token.text === '||')) {
-    return mended(`{ ${text} }`, names);
+    return withCorrections(`{ ${text} }`, names);
   }
   const conditions: Condition[] = [];
   let words: string[] = [];
@@ -93,7 +99,7 @@ export function understood(typed: string, names: string[] = []): string {
 /**
  * Corrects common mistakes in a query: a missing scope, quote or unit, and `==`. Returns the same text if it has none.
  */
-export function mended(query: string, names: string[]): string {
+export function withCorrections(query: string, names: string[]): string {
   const { spans } = stagesOf(query);
   const corrected = spans.replace(COMPARISON, (all, field?: string, operator = '', value = '') => {
     if (!field) {
@@ -103,7 +109,9 @@ export function mended(query: string, names: string[]): string {
     if (VALID_FIELD.test(value) && value.includes('.')) {
       condition.value = value; // a comparison of two fields
     }
-    return condition.field === field && condition.operator === operator && condition.value === value ? all : conditionText(condition);
+    return condition.field === field && condition.operator === operator && condition.value === value
+      ? all
+      : conditionText(condition);
   });
   return query.replace(spans, () => corrected);
 }

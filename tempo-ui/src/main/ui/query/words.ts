@@ -12,12 +12,19 @@ const TEXT_INTRINSICS = ['name', 'statusMessage', 'event:name'];
 /** The strings of a query that stand alone as conditions. */
 export function wordsIn(query: string): Token[] {
   const tokens = wordsOf(query);
-  return tokens.filter(({ kind, text }, i) => kind === 'string' && /^"[^]+"$/.test(text) && ['{', '&&', '||'].includes(tokens[i - 1]?.text ?? '') && ['}', '&&', '||'].includes(tokens[i + 1]?.text ?? ''));
+  return tokens.filter(
+    ({ kind, text }, i) =>
+      kind === 'string' &&
+      /^"[^]+"$/.test(text) &&
+      ['{', '&&', '||'].includes(tokens[i - 1]?.text ?? '') &&
+      ['}', '&&', '||'].includes(tokens[i + 1]?.text ?? ''),
+  );
 }
 
 /** The attributes among field names. Those of OpenTelemetry's conventions come first, in case there are too many. */
 export function searchableIn(names: string[]): string[] {
-  const usual = (name: string) => Number(/^\w+\.(service|exception|error|http|url|db|rpc|messaging|server|user|gen_ai)\./.test(name));
+  const usual = (name: string) =>
+    Number(/^\w+\.(service|exception|error|http|url|db|rpc|messaging|server|user|gen_ai)\./.test(name));
   return names.filter((name) => /^(span|resource|event)\./.test(name)).sort((a, b) => usual(b) - usual(a));
 }
 
@@ -31,7 +38,10 @@ export function expandWords(query: string, attributes: string[]): string {
       ...(/^-?\d{1,18}(\.\d+)?$/.test(words) ? fields.map((field) => `${field} = ${words}`) : []),
       ...(/^(errors?|failed)$/i.test(words) ? ['status = error'] : []),
     ];
-    const chains = Array.from({ length: Math.ceil(comparisons.length / CHAIN) }, (_, i) => `(${comparisons.slice(i * CHAIN, (i + 1) * CHAIN).join(' || ')})`);
+    const chains = Array.from(
+      { length: Math.ceil(comparisons.length / CHAIN) },
+      (_, i) => `(${comparisons.slice(i * CHAIN, (i + 1) * CHAIN).join(' || ')})`,
+    );
     return `(${chains.join(' || ')})`;
   });
 }
@@ -42,7 +52,10 @@ export function withoutWords(query: string): string {
 }
 
 function replaceWords(query: string, replacement: (literal: string) => string): string {
-  return wordsIn(query).reduceRight((text, { from, to, text: literal }) => text.slice(0, from) + replacement(literal) + text.slice(to), query);
+  return wordsIn(query).reduceRight(
+    (text, { from, to, text: literal }) => text.slice(0, from) + replacement(literal) + text.slice(to),
+    query,
+  );
 }
 
 /** A value without its quotes. */

@@ -1,20 +1,20 @@
 import { useEffect, useState } from 'preact/hooks';
 
-const listeners = new Set<(message: string) => void>();
+import { Store } from './store';
+
+const latest = new Store('');
 
 /** Reports why a server response is incomplete or approximate. */
 export function reportPartial(message: string): void {
-  listeners.forEach((reported) => reported(message));
+  latest.set(message);
 }
 
 /** The first such message since one of `causes` changed; empty if there was none. */
 export function usePartial(causes: unknown[]): string {
   const [first, setFirst] = useState('');
   useEffect(() => {
-    const reported = (message: string) => setFirst((known) => known || message);
     setFirst('');
-    listeners.add(reported);
-    return () => void listeners.delete(reported);
+    return latest.subscribe((message) => setFirst((known) => known || message));
   }, causes);
   return first;
 }

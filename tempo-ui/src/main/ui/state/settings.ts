@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { Store, useStore } from './store';
 
 /** User preferences for all views, stored in the browser. */
 export interface Settings {
@@ -14,8 +14,7 @@ export interface Settings {
 
 const KEY = 'tempo-settings';
 const DEFAULTS: Settings = { theme: 'system', zone: 'local', nanos: false, panel: 0, letters: 'on' };
-const listeners = new Set<() => void>();
-let settings = load();
+const settings = new Store(load());
 
 function load(): Settings {
   try {
@@ -26,30 +25,23 @@ function load(): Settings {
 }
 
 export function currentSettings(): Settings {
-  return settings;
+  return settings.value;
 }
 
 export function prefer(changes: Partial<Settings>): void {
-  settings = { ...settings, ...changes };
+  settings.set({ ...settings.value, ...changes });
   try {
-    localStorage.setItem(KEY, JSON.stringify(settings));
+    localStorage.setItem(KEY, JSON.stringify(settings.value));
   } catch {
     // The setting is kept until the page is closed.
   }
   applyTheme();
-  listeners.forEach((changed) => changed());
 }
 
 export function applyTheme(): void {
-  document.documentElement.dataset.theme = settings.theme;
+  document.documentElement.dataset.theme = settings.value.theme;
 }
 
 export function useSettings(): Settings {
-  const [current, setCurrent] = useState(settings);
-  useEffect(() => {
-    const changed = () => setCurrent(settings);
-    listeners.add(changed);
-    return () => void listeners.delete(changed);
-  }, []);
-  return current;
+  return useStore(settings);
 }

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { Store, useStore } from './store';
 
 /** Which party answered 401: this server, which takes a token, or a proxy with a login page of its own. */
 export type Challenger = 'server' | 'proxy';
@@ -10,26 +10,20 @@ export interface SignInState {
   count: number;
 }
 
-let state: SignInState = { count: 0 };
+const state = new Store<SignInState>({ count: 0 });
 let waiting: (() => void)[] = [];
-const listeners = new Set<(state: SignInState) => void>();
-
-function update(next: SignInState): void {
-  state = next;
-  listeners.forEach((changed) => changed(next));
-}
 
 export function signInCount(): number {
-  return state.count;
+  return state.value.count;
 }
 
 /** Asks the user to sign in. Resolves after the next sign-in, at once if there was one since `count`, or when the request is aborted. */
 export function awaitSignIn(challenger: Challenger, count: number, signal?: AbortSignal | null): Promise<void> {
-  if (count !== state.count) {
+  if (count !== state.value.count) {
     return Promise.resolve();
   }
-  if (state.challenger !== challenger) {
-    update({ ...state, challenger });
+  if (state.value.challenger !== challenger) {
+    state.set({ ...state.value, challenger });
   }
   return new Promise((resolve) => {
     waiting.push(resolve);
@@ -41,16 +35,10 @@ export function awaitSignIn(challenger: Challenger, count: number, signal?: Abor
 export function signedIn(): void {
   const resumed = waiting;
   waiting = [];
-  update({ count: state.count + 1 });
+  state.set({ count: state.value.count + 1 });
   resumed.forEach((resume) => resume());
 }
 
 export function useSignIn(): SignInState {
-  const [current, setCurrent] = useState(state);
-  useEffect(() => {
-    listeners.add(setCurrent);
-    setCurrent(state);
-    return () => void listeners.delete(setCurrent);
-  }, []);
-  return current;
+  return useStore(state);
 }

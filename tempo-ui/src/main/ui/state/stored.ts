@@ -4,7 +4,10 @@ import { currentView } from './url';
  * A list in the browser's storage, kept per tenant because each tenant's data has different names. `set` returns
  * whether the list was stored: storage may be full or disabled.
  */
-export function storedList<T>(name: string, isRight: (value: unknown) => value is T): { all(): T[]; set(list: T[]): boolean } {
+export function storedList<T>(
+  name: string,
+  isRight: (value: unknown) => value is T,
+): { all(): T[]; set(list: T[]): boolean } {
   const key = () => `tempo-${name}-${currentView().tenant ?? ''}`;
   return {
     all() {

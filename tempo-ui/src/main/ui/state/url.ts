@@ -1,9 +1,9 @@
-import { useEffect, useState } from 'preact/hooks';
+import { Store, useStore } from './store';
 
 /** The state of the page: the parameters of its URL. */
 export type View = Readonly<Record<string, string | undefined>>;
 
-const listeners = new Set<() => void>();
+const shown = new Store(currentView());
 
 export function currentView(): View {
   return Object.fromEntries(new URLSearchParams(location.search));
@@ -28,7 +28,7 @@ export function show(view: View, inPlace = false): void {
   } else if (address !== location.search) {
     history.pushState(null, '', address);
   }
-  listeners.forEach((changed) => changed());
+  shown.set(currentView());
 }
 
 /** Changes some parameters of the current view. */
@@ -37,18 +37,12 @@ export function change(parameters: View, inPlace = false): void {
 }
 
 export function useView(): View {
-  const [view, setView] = useState(currentView);
-  useEffect(() => {
-    const changed = () => setView(currentView());
-    listeners.add(changed);
-    return () => void listeners.delete(changed);
-  }, []);
-  return view;
+  return useStore(shown);
 }
 
 /** Links between views do not reload the page. */
 export function followLinks(): void {
-  addEventListener('popstate', () => listeners.forEach((changed) => changed()));
+  addEventListener('popstate', () => shown.set(currentView()));
   document.addEventListener('click', (event) => {
     const link = event.target instanceof Element ? event.target.closest('a') : null;
     const address = link?.getAttribute('href');

@@ -4,8 +4,16 @@ import { aligned, type Move } from './clocks';
 import { compared, type Comparison } from './comparison';
 import { flameOf, type Frame } from './flame';
 import { halves, idOf, type Trace } from './model';
+import {
+  detailsIn,
+  outlineOf,
+  resourceSpansIn,
+  traceIdsIn,
+  type Details,
+  type OtlpTrace,
+  type SpanEvent,
+} from './otlp';
 import { readOutline, type Outline } from './outline';
-import { detailsIn, outlineOf, resourceSpansIn, traceIdsIn, type Details, type OtlpTrace, type SpanEvent } from './otlp';
 import { attributeNames, groupsOf, type Group } from './statistics';
 import { treeOf } from './tree';
 
@@ -49,7 +57,10 @@ export class Analysis {
     if (ids.length === 0) {
       throw new Error(message || 'it has no spans');
     }
-    return { trace: this.begin({ ...outlineOf(whole, id || ids[0]!), message: message && `In this file, ${message}.` }), ids };
+    return {
+      trace: this.begin({ ...outlineOf(whole, id || ids[0]!), message: message && `In this file, ${message}.` }),
+      ids,
+    };
   }
 
   /** The trace corrected for clock skew, and how far spans were shifted. */
@@ -89,7 +100,10 @@ export class Analysis {
     const id = /^[0-9a-f]{16}$/.test(wanted) ? halves(wanted) : undefined;
     let matches = 0;
     for (let place = 0; place < count; place++) {
-      const named = has[service[place]!] === 1 || has[name[place]!] === 1 || (id && this.trace.ids[2 * place] === id[0] && this.trace.ids[2 * place + 1] === id[1]);
+      const named =
+        has[service[place]!] === 1 ||
+        has[name[place]!] === 1 ||
+        (id && this.trace.ids[2 * place] === id[0] && this.trace.ids[2 * place + 1] === id[1]);
       if (named || (this.details.size > 0 && textIn(this.detailsOf(place)).includes(wanted))) {
         found[matches++] = place;
       }
@@ -135,7 +149,9 @@ export class Analysis {
     const events: EventOfSpan[] = [];
     for (let place = 0; place < this.trace.count; place++) {
       if (this.trace.events[place]! > 0) {
-        this.detailsOf(place)?.events.forEach((event) => events.push({ ...event, place, at: this.trace.from[place]! + event.after }));
+        this.detailsOf(place)?.events.forEach((event) =>
+          events.push({ ...event, place, at: this.trace.from[place]! + event.after }),
+        );
       }
     }
     return events.sort((a, b) => a.at - b.at);
@@ -151,7 +167,9 @@ function textIn(details: Details | undefined): string {
   }
   let text = texts.get(details);
   if (text === undefined) {
-    const values = [...details.attributes, ...details.events.flatMap((event) => event.attributes)].map(({ key, value }) => `${key}=${textOf(value)}`);
+    const values = [...details.attributes, ...details.events.flatMap((event) => event.attributes)].map(
+      ({ key, value }) => `${key}=${textOf(value)}`,
+    );
     text = [details.message, ...details.events.map((event) => event.name), ...values].join('\n').toLowerCase();
     texts.set(details, text);
   }

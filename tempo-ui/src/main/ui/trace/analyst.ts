@@ -33,7 +33,9 @@ export const WORTH_A_WORKER = 1 << 17;
 export function analyst(isLarge: boolean, signal: AbortSignal): Analyst {
   const call = isLarge ? inWorker(signal) : inPage();
   const methods = Object.getOwnPropertyNames(Analysis.prototype) as Method[];
-  return Object.fromEntries(methods.map((method) => [method, (...parameters: unknown[]) => call(method, parameters)])) as unknown as Analyst;
+  return Object.fromEntries(
+    methods.map((method) => [method, (...parameters: unknown[]) => call(method, parameters)]),
+  ) as unknown as Analyst;
 }
 
 function inPage(): Caller {
@@ -59,13 +61,19 @@ function inWorker(signal: AbortSignal): Caller {
       reject(new Error(failure));
     }
   });
-  worker.addEventListener('error', () => waiting.forEach(({ reject }) => reject(new Error('The browser could not start the script that reads large traces.'))));
+  worker.addEventListener('error', () =>
+    waiting.forEach(({ reject }) =>
+      reject(new Error('The browser could not start the script that reads large traces.')),
+    ),
+  );
   let calls = 0;
   return (method, parameters) =>
     new Promise((resolve, reject) => {
       waiting.set(++calls, { resolve, reject });
       // Buffers are transferred: the page does not read them again.
-      const bytes = parameters.flatMap((one) => (one instanceof ArrayBuffer ? one : one instanceof Uint8Array ? one.buffer : []));
+      const bytes = parameters.flatMap((one) =>
+        one instanceof ArrayBuffer ? one : one instanceof Uint8Array ? one.buffer : [],
+      );
       worker.postMessage({ id: calls, method, parameters } satisfies Call, bytes);
     });
 }

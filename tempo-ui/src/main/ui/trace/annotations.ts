@@ -51,7 +51,11 @@ export function annotationsOf(trace: Trace, detailsOf: (place: number) => Detail
     const { model, input, output } = usageOf(details.attributes);
     const operation = textAt(details.attributes, 'gen_ai.operation.name');
     genAi.tools += Number(operation === 'execute_tool');
-    if ((model ?? input ?? output) !== undefined && operation !== 'execute_tool' && counted > place + trace.below[place]!) {
+    if (
+      (model ?? input ?? output) !== undefined &&
+      operation !== 'execute_tool' &&
+      counted > place + trace.below[place]!
+    ) {
       counted = place;
       genAi.calls++;
       genAi.input += input ?? 0;
@@ -75,7 +79,9 @@ function aboutOf({ attributes }: Details, name: string): string {
     first('url.full', 'http.url')?.replace(/^https?:\/\//, '') ??
     first('http.target', 'http.route', 'messaging.destination.name', 'gen_ai.tool.name', 'server.address');
   const tokens = (input ?? output) === undefined ? '' : `${input ?? 0} → ${output ?? 0} tokens`;
-  return [first('http.response.status_code', 'http.status_code'), target && !name.includes(target) && target, tokens].filter(Boolean).join(' ');
+  return [first('http.response.status_code', 'http.status_code'), target && !name.includes(target) && target, tokens]
+    .filter(Boolean)
+    .join(' ');
 }
 
 function oneLine(text: string): string {

@@ -4,7 +4,14 @@ import { idOf, type Trace } from './model';
 import type { Details } from './otlp';
 
 /** The fields from which {@link failureOf} takes its text. */
-export const FAILURE_FIELDS = ['event.exception.type', 'event.exception.message', 'statusMessage', 'span.error.type', 'span.http.response.status_code', 'span.http.status_code'];
+export const FAILURE_FIELDS = [
+  'event.exception.type',
+  'event.exception.message',
+  'statusMessage',
+  'span.error.type',
+  'span.http.response.status_code',
+  'span.http.status_code',
+];
 
 /**
  * The position of the deepest failed span; ties go to the earliest, then to the lowest id. -1 without errors. The
@@ -12,7 +19,8 @@ export const FAILURE_FIELDS = ['event.exception.type', 'event.exception.message'
  */
 export function causeIn(trace: Trace, errors: Int32Array): number {
   const { depth, from } = trace;
-  const before = (a: number, b: number) => (depth[b]! - depth[a]! || from[a]! - from[b]! || (idOf(trace, a) < idOf(trace, b) ? -1 : 1)) < 0;
+  const before = (a: number, b: number) =>
+    (depth[b]! - depth[a]! || from[a]! - from[b]! || (idOf(trace, a) < idOf(trace, b) ? -1 : 1)) < 0;
   return errors.reduce((best, place) => (best < 0 || before(place, best) ? place : best), -1);
 }
 
@@ -29,5 +37,7 @@ export function failureOf(valueOf: (key: string) => string | undefined): Pick<Ca
 
 export function failureIn({ message, attributes, events }: Details): ReturnType<typeof failureOf> {
   const ofEvents = events.flatMap((event) => event.attributes);
-  return failureOf((key) => (key === 'statusMessage' ? message : textAt(key.startsWith('exception.') ? ofEvents : attributes, key)));
+  return failureOf((key) =>
+    key === 'statusMessage' ? message : textAt(key.startsWith('exception.') ? ofEvents : attributes, key),
+  );
 }

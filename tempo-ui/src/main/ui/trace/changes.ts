@@ -17,14 +17,23 @@ export interface ChangedField {
 interface Patch {
   modified: {
     span: { compareSpanId: string };
-    changes: { target: { type: string; scope?: string; key?: string; name?: string }; before?: unknown; after?: unknown }[];
+    changes: {
+      target: { type: string; scope?: string; key?: string; name?: string };
+      before?: unknown;
+      after?: unknown;
+    }[];
   }[];
 }
 
 /** The changes other than timing in the spans that two traces have in common, most frequent first. */
 export async function changedFields(a: string, b: string, signal: AbortSignal): Promise<ChangedField[]> {
   const question = { base: { traceId: a }, compare: { traceId: b } };
-  const response = await ask(apiAddress('api/v2/traces/diff'), { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(question), signal });
+  const response = await ask(apiAddress('api/v2/traces/diff'), {
+    method: 'POST',
+    headers: { 'Content-Type': 'application/json' },
+    body: JSON.stringify(question),
+    signal,
+  });
   const { modified } = (await response.json()) as Patch;
   const found = new Map<string, ChangedField>();
   for (const { span, changes } of modified) {
@@ -32,7 +41,12 @@ export async function changedFields(a: string, b: string, signal: AbortSignal): 
       if (target.name === 'duration_nanos') {
         continue;
       }
-      const field = target.type === 'attribute' ? `${target.scope}.${target.key}` : target.type === 'event' ? 'event' : (target.name ?? '').replace('_', ' ');
+      const field =
+        target.type === 'attribute'
+          ? `${target.scope}.${target.key}`
+          : target.type === 'event'
+            ? 'event'
+            : (target.name ?? '').replace('_', ' ');
       const changed = { field, before: textIn(before), after: textIn(after), spans: 0, example: span.compareSpanId };
       const key = JSON.stringify([field, changed.before, changed.after]);
       const known = found.get(key) ?? changed;
@@ -44,13 +58,22 @@ export async function changedFields(a: string, b: string, signal: AbortSignal): 
 }
 
 function textIn(value: unknown): string | undefined {
-  return value === undefined || value === null || value === '' ? undefined : typeof value === 'string' ? value.replace(/^STATUS_CODE_/, '') : JSON.stringify(value);
+  return value === undefined || value === null || value === ''
+    ? undefined
+    : typeof value === 'string'
+      ? value.replace(/^STATUS_CODE_/, '')
+      : JSON.stringify(value);
 }
 
 /** All fields of two spans side by side, by name. */
-export function fieldsOfBoth(a: Details | undefined, b: Details | undefined): { field: string; before: string | undefined; after: string | undefined }[] {
+export function fieldsOfBoth(
+  a: Details | undefined,
+  b: Details | undefined,
+): { field: string; before: string | undefined; after: string | undefined }[] {
   const [before, after] = [fieldsOf(a), fieldsOf(b)];
-  return [...new Set([...before.keys(), ...after.keys()])].sort().map((field) => ({ field, before: before.get(field), after: after.get(field) }));
+  return [...new Set([...before.keys(), ...after.keys()])]
+    .sort()
+    .map((field) => ({ field, before: before.get(field), after: after.get(field) }));
 }
 
 function fieldsOf(details: Details | undefined): Map<string, string> {

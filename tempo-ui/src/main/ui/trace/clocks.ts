@@ -23,7 +23,9 @@ export function aligned(trace: Trace): { trace: Trace; moves: Move[] } {
     moved.from[place]! += by[place]!;
     const children = childrenOf(trace, place);
     children.forEach((child) => (by[child] = by[place]!));
-    for (const service of new Set(children.filter((child) => isMisfit(trace, child)).map((child) => trace.service[child]!))) {
+    for (const service of new Set(
+      children.filter((child) => isMisfit(trace, child)).map((child) => trace.service[child]!),
+    )) {
       const called = children.filter((child) => trace.service[child] === service && isAwaited(trace, child));
       const first = called.reduce((least, child) => Math.min(least, trace.from[child]!), Infinity);
       const last = called.reduce((most, child) => Math.max(most, endOf(trace, child)), 0);
@@ -60,5 +62,7 @@ function isMisfit(trace: Trace, place: number): boolean {
 /** A producer does not wait for the consumer of a message. */
 function isAwaited(trace: Trace, place: number): boolean {
   const above = trace.parent[place]!;
-  return above >= 0 && trace.status[above] !== ABSENT && trace.kind[above] !== PRODUCER && trace.kind[place] !== CONSUMER;
+  return (
+    above >= 0 && trace.status[above] !== ABSENT && trace.kind[above] !== PRODUCER && trace.kind[place] !== CONSUMER
+  );
 }

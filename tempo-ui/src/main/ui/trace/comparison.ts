@@ -30,9 +30,14 @@ type Pair = [a: number, b: number];
 export function compared(a: Trace, b: Trace): Comparison {
   const texts = [...new Set([...a.texts, ...b.texts])];
   const index = new Map(texts.map((text, i) => [text, i]));
-  const [textsOfA, textsOfB] = [a, b].map((trace) => trace.texts.map((text) => index.get(text)!)) as [number[], number[]];
+  const [textsOfA, textsOfB] = [a, b].map((trace) => trace.texts.map((text) => index.get(text)!)) as [
+    number[],
+    number[],
+  ];
   const keysOf = (trace: Trace, known: number[]) => (place: number) =>
-    trace.status[place] === ABSENT ? -1 : (known[trace.service[place]!]! * texts.length + known[trace.name[place]!]!) * 8 + trace.kind[place]!;
+    trace.status[place] === ABSENT
+      ? -1
+      : (known[trace.service[place]!]! * texts.length + known[trace.name[place]!]!) * 8 + trace.kind[place]!;
   const match = matching(keysOf(a, textsOfA), keysOf(b, textsOfB));
 
   const pairs: Pair[] = [];
@@ -49,7 +54,13 @@ export function compared(a: Trace, b: Trace): Comparison {
     }
   }
 
-  const trace: Trace = { ...emptyTrace(pairs.length), start: b.start, duration: Math.max(a.duration, b.duration), texts, parent: Int32Array.from(parents) };
+  const trace: Trace = {
+    ...emptyTrace(pairs.length),
+    start: b.start,
+    duration: Math.max(a.duration, b.duration),
+    texts,
+    parent: Int32Array.from(parents),
+  };
   pairs.forEach(([inA, inB], place) => {
     const [from, at, known] = inB < 0 ? [a, inA, textsOfA] : [b, inB, textsOfB];
     trace.depth[place] = parents[place]! < 0 ? 0 : trace.depth[parents[place]!]! + 1;
@@ -67,11 +78,19 @@ export function compared(a: Trace, b: Trace): Comparison {
     }
   }
   trace.runs = runsIn(trace);
-  return { trace, a: Int32Array.from(pairs, ([inA]) => inA), b: Int32Array.from(pairs, ([, inB]) => inB), causes: causesOf(a, textsOfA, b, textsOfB) };
+  return {
+    trace,
+    a: Int32Array.from(pairs, ([inA]) => inA),
+    b: Int32Array.from(pairs, ([, inB]) => inB),
+    causes: causesOf(a, textsOfA, b, textsOfB),
+  };
 }
 
 /** Pairs siblings of two traces that have the same key, in the order of the second. */
-function matching(keyInA: (place: number) => number, keyInB: (place: number) => number): (ofA: number[], ofB: number[]) => Pair[] {
+function matching(
+  keyInA: (place: number) => number,
+  keyInB: (place: number) => number,
+): (ofA: number[], ofB: number[]) => Pair[] {
   return (ofA, ofB) => {
     const partners = new Map<number, number[]>();
     for (let i = ofB.length - 1; i >= 0; i--) {
@@ -124,7 +143,7 @@ function causesOf(a: Trace, textsOfA: number[], b: Trace, textsOfB: number[]): C
   return [...causes.values()].sort((x, y) => Math.abs(y.by) - Math.abs(x.by));
 }
 
-export type Change = 'added' | 'removed' | 'slower' | 'faster' | 'failed' | 'mended' | '';
+export type Change = 'added' | 'removed' | 'slower' | 'faster' | 'failed' | 'recovered' | '';
 
 /** Changes below these shares of the span and of the whole trace are not notable. */
 const NOTABLE = 0.1;
@@ -137,7 +156,7 @@ export function changeOf({ trace, a: ofA, b: ofB }: Comparison, a: Trace, b: Tra
     return inA < 0 ? 'added' : 'removed';
   }
   if ((a.status[inA] === ERROR) !== (b.status[inB] === ERROR)) {
-    return b.status[inB] === ERROR ? 'failed' : 'mended';
+    return b.status[inB] === ERROR ? 'failed' : 'recovered';
   }
   const [before, after] = [a.length[inA]!, b.length[inB]!];
   const by = after - before;

@@ -15,7 +15,11 @@ export function receivedIn({ count, absent }: Trace): number {
 }
 
 function mayGrow(trace: Trace): boolean {
-  return trace.count === 0 || trace.absent > 0 || Number(trace.start / 1_000_000n) + trace.duration / 1e6 > Date.now() - YOUNG_MILLIS;
+  return (
+    trace.count === 0 ||
+    trace.absent > 0 ||
+    Number(trace.start / 1_000_000n) + trace.duration / 1e6 > Date.now() - YOUNG_MILLIS
+  );
 }
 
 /** The latest state of a trace, which is polled while it is recent, incomplete or not found. */

@@ -13,7 +13,11 @@ export function criticalPath(trace: Trace): CriticalPath {
   const begin = new Float64Array(count);
   const until = new Float64Array(count);
   // Each span that was waited for ends one segment of its parent, and adds one of its own.
-  const path: CriticalPath = { place: new Int32Array(2 * count), from: new Float64Array(2 * count), to: new Float64Array(2 * count) };
+  const path: CriticalPath = {
+    place: new Int32Array(2 * count),
+    from: new Float64Array(2 * count),
+    to: new Float64Array(2 * count),
+  };
   let stretches = 0;
   const add = (place: number, since: number, to: number) => {
     if (to > since && place >= 0) {
@@ -31,7 +35,9 @@ export function criticalPath(trace: Trace): CriticalPath {
     let at = last;
     if (place < 0 || trace.below[place]! > 0) {
       const endOf = (child: number) => Math.min(last, from[child]! + length[child]!);
-      for (const child of (place < 0 ? rootsOf(trace) : childrenOf(trace, place)).sort((a, b) => endOf(b) - endOf(a) || from[a]! - from[b]!)) {
+      for (const child of (place < 0 ? rootsOf(trace) : childrenOf(trace, place)).sort(
+        (a, b) => endOf(b) - endOf(a) || from[a]! - from[b]!,
+      )) {
         const ended = endOf(child);
         const began = Math.max(first, from[child]!);
         if (began < at && ended > began && ended - at <= SLACK * (ended - began)) {
@@ -44,7 +50,11 @@ export function criticalPath(trace: Trace): CriticalPath {
     }
     add(place, first, at);
   }
-  return { place: path.place.slice(0, stretches), from: path.from.slice(0, stretches), to: path.to.slice(0, stretches) };
+  return {
+    place: path.place.slice(0, stretches),
+    from: path.from.slice(0, stretches),
+    to: path.to.slice(0, stretches),
+  };
 }
 
 /** Spans with a missing parent count only if there is no real root: the root is not known to have waited for them. */

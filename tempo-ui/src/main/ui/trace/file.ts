@@ -22,7 +22,13 @@ export function otlpOf(file: File): Promise<string> {
 
 async function convert(file: File): Promise<string> {
   try {
-    return await (await ask(apiAddress('api/convert'), { method: 'POST', body: file, headers: { 'Content-Type': 'application/octet-stream' } })).text();
+    return await (
+      await ask(apiAddress('api/convert'), {
+        method: 'POST',
+        body: file,
+        headers: { 'Content-Type': 'application/octet-stream' },
+      })
+    ).text();
   } catch (failure) {
     const own = failure instanceof ApiError && NOT_READ.includes(failure.status) ? await file.text() : '';
     if (!own.includes('"scopeSpans"')) {

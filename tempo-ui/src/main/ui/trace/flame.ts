@@ -31,7 +31,19 @@ const DEEPEST = 200;
  * @param focus the position of a span whose frame gets the whole width, or -1
  */
 export function flameOf(trace: Trace, focus: number): Frame[] {
-  const node = (place: number, parent?: Node): Node => ({ place, depth: trace.depth[place] ?? -1, spans: 0, errors: 0, total: 0, self: 0, left: 0, width: 1, parent, children: new Map(), work: 0 });
+  const node = (place: number, parent?: Node): Node => ({
+    place,
+    depth: trace.depth[place] ?? -1,
+    spans: 0,
+    errors: 0,
+    total: 0,
+    self: 0,
+    left: 0,
+    width: 1,
+    parent,
+    children: new Map(),
+    work: 0,
+  });
   const top = node(-1);
   const nodes = new Array<Node>(trace.count);
   for (let place = 0; place < trace.count; place++) {
@@ -56,7 +68,7 @@ export function flameOf(trace: Trace, focus: number): Frame[] {
   for (let up = root; up !== top; up = up.parent!) {
     shown.unshift(up);
   }
-  for (const open = [root]; open.length > 0; ) {
+  for (const open = [root]; open.length > 0;) {
     const parent = open.pop()!;
     let { left } = parent;
     for (const child of parent.children.values()) {

@@ -23,7 +23,11 @@ type Json = Record<string, unknown>;
 export function usageOf(attributes: Attribute[]): Usage {
   const first = (...keys: string[]) => keys.map((key) => textAt(attributes, `gen_ai.${key}`)).find(Boolean);
   const tokens = (...keys: string[]) => (/^\d+$/.test(first(...keys) ?? '') ? Number(first(...keys)) : undefined);
-  return { model: first('response.model', 'request.model'), input: tokens('usage.input_tokens', 'usage.prompt_tokens'), output: tokens('usage.output_tokens', 'usage.completion_tokens') };
+  return {
+    model: first('response.model', 'request.model'),
+    input: tokens('usage.input_tokens', 'usage.prompt_tokens'),
+    output: tokens('usage.output_tokens', 'usage.completion_tokens'),
+  };
 }
 
 /** The conversation of a span, from the current attributes, the older numbered ones, or events. */
@@ -42,7 +46,9 @@ export function conversationOf({ attributes, events }: Details): Message[] {
     ...events.flatMap(({ name, attributes: fields }) => {
       const [isMessage, role] = /^gen_ai\.(?:(system|user|assistant|tool)\.message|choice)$/.exec(name) ?? [];
       const text = ['content', 'message', 'gen_ai.event.content'].map((key) => textAt(fields, key)).find(Boolean);
-      return isMessage && text ? [{ role: role ?? 'assistant', isOutput: !role, parts: partsOf(parsed(text) ?? text) }] : [];
+      return isMessage && text
+        ? [{ role: role ?? 'assistant', isOutput: !role, parts: partsOf(parsed(text) ?? text) }]
+        : [];
     }),
     ...listed(all, 'gen_ai.output.messages', true),
     ...listed(all, 'gen_ai.completion', true),
@@ -59,7 +65,11 @@ function listed(attributes: Attribute[], key: string, isOutput: boolean): Messag
   if (!Array.isArray(list)) {
     return text ? [{ role: isOutput ? 'output' : 'input', isOutput, parts: [{ text }] }] : [];
   }
-  return list.map((message: Json | null) => ({ role: asText(message?.role ?? 'unknown'), isOutput, parts: partsOf(message?.parts ?? message) }));
+  return list.map((message: Json | null) => ({
+    role: asText(message?.role ?? 'unknown'),
+    isOutput,
+    parts: partsOf(message?.parts ?? message),
+  }));
 }
 
 function numbered(attributes: Attribute[], prefix: string, isOutput: boolean): Message[] {
@@ -68,7 +78,10 @@ function numbered(attributes: Attribute[], prefix: string, isOutput: boolean): M
     const field = (name: string) => textAt(attributes, `${prefix}.${i}.${name}`);
     const parts: Message['parts'] = field('content') ? [{ text: field('content')! }] : [];
     for (let call = 0; field(`tool_calls.${call}.name`); call++) {
-      parts.push({ label: `calls ${field(`tool_calls.${call}.name`)}`, text: field(`tool_calls.${call}.arguments`) ?? '' });
+      parts.push({
+        label: `calls ${field(`tool_calls.${call}.name`)}`,
+        text: field(`tool_calls.${call}.arguments`) ?? '',
+      });
     }
     messages.push({ role: field('role') ?? (isOutput ? 'assistant' : 'user'), isOutput, parts });
   }
@@ -93,7 +106,9 @@ function partsOf(value: unknown): Message['parts'] {
   if (part.type === 'text' || part.type === 'reasoning') {
     return [{ label: part.type === 'reasoning' ? 'reasoning' : undefined, text: asText(part.content ?? part.text) }];
   }
-  return part.type === undefined && (part.content ?? part.tool_calls) ? partsOf([part.content, part.tool_calls]) : [{ label: asText(part.type ?? 'data'), text: asText(part) }];
+  return part.type === undefined && (part.content ?? part.tool_calls)
+    ? partsOf([part.content, part.tool_calls])
+    : [{ label: asText(part.type ?? 'data'), text: asText(part) }];
 }
 
 function asText(value: unknown): string {
@@ -104,7 +119,11 @@ function asText(value: unknown): string {
 function parsed(text: string): unknown {
   const { rawJSON } = JSON as { rawJSON?(source: string): unknown };
   try {
-    return /^\s*[[{]/.test(text) ? JSON.parse(text, (_, value: unknown, context?: { source?: string }) => (typeof value === 'number' && rawJSON && context?.source ? rawJSON(context.source) : value)) : undefined;
+    return /^\s*[[{]/.test(text)
+      ? JSON.parse(text, (_, value: unknown, context?: { source?: string }) =>
+          typeof value === 'number' && rawJSON && context?.source ? rawJSON(context.source) : value,
+        )
+      : undefined;
   } catch {
     return undefined;
   }

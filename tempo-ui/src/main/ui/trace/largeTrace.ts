@@ -13,7 +13,9 @@ export function secondsOf({ start, duration }: Trace): Range {
 
 /** Names of the attributes of a trace that is too large to be read whole, as `span.NAME` and `resource.NAME`. */
 export async function attributesOfLarge(id: string, trace: Trace): Promise<string[]> {
-  return (await fieldNames(`{ trace:id = "${id}" }`, secondsOf(trace))).filter((name) => /^(span|resource)\./.test(name));
+  return (await fieldNames(`{ trace:id = "${id}" }`, secondsOf(trace))).filter((name) =>
+    /^(span|resource)\./.test(name),
+  );
 }
 
 /**
@@ -21,14 +23,27 @@ export async function attributesOfLarge(id: string, trace: Trace): Promise<strin
  * unknown.
  */
 export async function groupsOfLarge(id: string, trace: Trace, by: string, signal: AbortSignal): Promise<Group[]> {
-  const ask = (condition: string, value: string) => valuesOf(`{ trace:id = "${id}"${condition} } | ${value} by (${by})`, secondsOf(trace), signal);
-  const [spans, errors, seconds] = await Promise.all([ask('', 'count_over_time()'), ask(' && status = error', 'count_over_time()'), ask('', 'sum_over_time(duration)')]);
+  const ask = (condition: string, value: string) =>
+    valuesOf(`{ trace:id = "${id}"${condition} } | ${value} by (${by})`, secondsOf(trace), signal);
+  const [spans, errors, seconds] = await Promise.all([
+    ask('', 'count_over_time()'),
+    ask(' && status = error', 'count_over_time()'),
+    ask('', 'sum_over_time(duration)'),
+  ]);
   const groups = new Map<string, Group>();
   for (const { labels, value } of spans) {
     const label = labels?.[0]?.value;
     const none = textOf(label) === 'nil';
     const literal = none ? 'nil' : literalOf(label);
-    groups.set(textOf(label), { name: none ? '(none)' : textOf(label), filter: literal && `{ ${by} = ${literal} }`, spans: Number(value), errors: 0, total: 0, self: undefined, path: undefined });
+    groups.set(textOf(label), {
+      name: none ? '(none)' : textOf(label),
+      filter: literal && `{ ${by} = ${literal} }`,
+      spans: Number(value),
+      errors: 0,
+      total: 0,
+      self: undefined,
+      path: undefined,
+    });
   }
   errors.forEach(({ labels, value }) => (groups.get(textOf(labels?.[0]?.value))!.errors = Number(value)));
   seconds.forEach(({ labels, value }) => (groups.get(textOf(labels?.[0]?.value))!.total = 1e9 * Number(value)));

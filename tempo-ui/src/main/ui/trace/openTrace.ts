@@ -50,7 +50,10 @@ export class OpenTrace {
       const { trace, ids } = await someone.openFile(text, id ?? '');
       return new OpenTrace(id ?? ids[0] ?? '', trace, someone, ids);
     } catch (failure) {
-      throw new ApiError(0, `${file.name} cannot be opened: ${failure instanceof Error ? failure.message : String(failure)}`);
+      throw new ApiError(
+        0,
+        `${file.name} cannot be opened: ${failure instanceof Error ? failure.message : String(failure)}`,
+      );
     }
   }
 
@@ -73,7 +76,9 @@ export class OpenTrace {
 
   /** Reads the values of all spans. */
   readWhole(): Promise<void> {
-    this.whole ??= this.isFile ? Promise.resolve() : askBytes(`api/v2/traces/${this.id}`).then((trace) => this.analyst.add(trace));
+    this.whole ??= this.isFile
+      ? Promise.resolve()
+      : askBytes(`api/v2/traces/${this.id}`).then((trace) => this.analyst.add(trace));
     this.whole.catch(() => (this.whole = undefined));
     return this.whole;
   }
@@ -146,6 +151,8 @@ export class OpenTrace {
       throw new ApiError(0, 'Filters need the server, and this trace is from a file: look for text.');
     }
     const q = await forServer(isFilter ? wanted : `{ ${JSON.stringify(wanted.trim())} }`, secondsOf(this.trace));
-    return this.analyst.placesOf(new Uint8Array(await (await askProtobuf(`api/v2/traces/${this.id}/outline`, { q }, signal)).arrayBuffer()));
+    return this.analyst.placesOf(
+      new Uint8Array(await (await askProtobuf(`api/v2/traces/${this.id}/outline`, { q }, signal)).arrayBuffer()),
+    );
   }
 }

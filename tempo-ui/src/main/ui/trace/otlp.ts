@@ -107,7 +107,11 @@ export function detailsIn(trace: OtlpTrace): Details[] {
       after: Number(BigInt(event.timeUnixNano ?? 0) - BigInt(span.startTimeUnixNano ?? 0)),
       attributes: event.attributes ?? [],
     })),
-    links: (span.links ?? []).map((link) => ({ traceId: idIn(link.traceId), spanId: idIn(link.spanId), attributes: link.attributes ?? [] })),
+    links: (span.links ?? []).map((link) => ({
+      traceId: idIn(link.traceId),
+      spanId: idIn(link.spanId),
+      attributes: link.attributes ?? [],
+    })),
     resource,
     scope,
   }));
@@ -119,7 +123,9 @@ export function traceIdsIn(traces: OtlpTrace): string[] {
 
 /** The outline of one of several traces. */
 export function outlineOf(traces: OtlpTrace, id: string): Outline {
-  const wanted = spansIn(traces).filter(({ span }) => idIn(span.traceId) === id).map((one) => ({ ...one, start: BigInt(one.span.startTimeUnixNano ?? 0) }));
+  const wanted = spansIn(traces)
+    .filter(({ span }) => idIn(span.traceId) === id)
+    .map((one) => ({ ...one, start: BigInt(one.span.startTimeUnixNano ?? 0) }));
   wanted.sort((a, b) => (a.start < b.start ? -1 : a.start > b.start ? 1 : 0));
   const start = wanted[0]?.start ?? 0n;
   const texts = new Map<string, number>();

@@ -43,7 +43,8 @@ export function readOutline(bytes: Uint8Array): Outline {
   const texts = (field: number) => pieces[field]!.map((piece) => UTF8.decode(piece));
   const ids = idsIn(pieces[ID]!);
   const count = ids.length / 2; // no list has more entries
-  const numbers = <T extends Float64Array | Int32Array>(field: number, into: T) => into.subarray(0, readNumbers(pieces[field]!, into)) as T;
+  const numbers = <T extends Float64Array | Int32Array>(field: number, into: T) =>
+    into.subarray(0, readNumbers(pieces[field]!, into)) as T;
   const parent = numbers(PARENT, new Int32Array(count)).map((index) => index - 1);
   const starts = numbers(START, new Float64Array(count));
   for (let i = 1; i < starts.length; i++) {

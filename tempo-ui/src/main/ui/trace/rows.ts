@@ -32,7 +32,12 @@ export function foldingOf(trace: Trace, text = ''): Folding {
   return {
     levels: /^\d$/.test(words[0]!) ? Number(words[0]) : 0,
     path: words[0] === 'path',
-    turned: new Set(words.filter((word) => word.length > 1).map((word) => placeOf(trace, word)).filter((place) => place >= 0)),
+    turned: new Set(
+      words
+        .filter((word) => word.length > 1)
+        .map((word) => placeOf(trace, word))
+        .filter((place) => place >= 0),
+    ),
     openRuns: new Set(runs.filter((run) => run >= 0)),
   };
 }
@@ -40,16 +45,23 @@ export function foldingOf(trace: Trace, text = ''): Folding {
 /** The URL form: `path` or a number of levels, span ids, and with a tilde the ids of the first spans of open runs. */
 export function foldingText(trace: Trace, { levels, path, turned, openRuns }: Folding): string {
   const runs = [...openRuns].map((run) => `~${idOf(trace, trace.runs.first[run]!)}`);
-  return [path ? 'path' : levels || '', ...[...turned].map((place) => idOf(trace, place)), ...runs].filter(Boolean).join(',');
+  return [path ? 'path' : levels || '', ...[...turned].map((place) => idOf(trace, place)), ...runs]
+    .filter(Boolean)
+    .join(',');
 }
 
 export function isFolded(trace: Trace, folding: Folding, place: number): boolean {
-  return trace.below[place]! > 0 && (folding.levels > 0 && trace.depth[place]! >= folding.levels - 1) !== folding.turned.has(place);
+  return (
+    trace.below[place]! > 0 &&
+    (folding.levels > 0 && trace.depth[place]! >= folding.levels - 1) !== folding.turned.has(place)
+  );
 }
 
 /** Folds or unfolds a span or run. */
 export function turned(folding: Folding, row: number): Folding {
-  return row < 0 ? { ...folding, openRuns: without(folding.openRuns, ~row) } : { ...folding, turned: without(folding.turned, row) };
+  return row < 0
+    ? { ...folding, openRuns: without(folding.openRuns, ~row) }
+    : { ...folding, turned: without(folding.turned, row) };
 }
 
 /** Toggles an entry in a set. */
@@ -106,7 +118,7 @@ export function rowsOf(trace: Trace, folding: Folding, only: ArrayLike<number> |
   const level = new Uint32Array(place.length);
   const open: number[] = []; // ends of the open runs that enclose a row; each indents it one level
   let rows = 0;
-  for (let at = 0, run = 0; at < trace.count; ) {
+  for (let at = 0, run = 0; at < trace.count;) {
     while (open.length > 0 && at >= open.at(-1)!) {
       open.pop();
     }

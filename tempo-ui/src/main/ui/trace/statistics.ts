@@ -64,7 +64,12 @@ function keyOf(trace: Trace, place: number, by: string, detailsOf: (place: numbe
   }
 }
 
-function described(trace: Trace, place: number, by: string, detailsOf: (place: number) => Details | undefined): [string, string | undefined] {
+function described(
+  trace: Trace,
+  place: number,
+  by: string,
+  detailsOf: (place: number) => Details | undefined,
+): [string, string | undefined] {
   const filter = (field: string, value: string) => `{ ${field} = ${value} }`;
   switch (by) {
     case 'service':
@@ -79,7 +84,9 @@ function described(trace: Trace, place: number, by: string, detailsOf: (place: n
       const [scope, name] = scopeAndName(by);
       const value = attributeOf(detailsOf(place), by);
       const literal = literalOf(value);
-      return value ? [textOf(value), literal && filter(fieldName(scope, name), literal)] : ['(none)', filter(fieldName(scope, name), 'nil')];
+      return value
+        ? [textOf(value), literal && filter(fieldName(scope, name), literal)]
+        : ['(none)', filter(fieldName(scope, name), 'nil')];
     }
   }
 }

@@ -6,7 +6,8 @@ export function measure(trace: Trace): void {
   trace.duration = 0;
   for (let place = 0; place < trace.count; place++) {
     trace.duration = Math.max(trace.duration, endOf(trace, place));
-    trace.self[place] = trace.status[place] === ABSENT ? 0 : trace.length[place]! - (trace.below[place]! > 0 ? covered(trace, place) : 0);
+    trace.self[place] =
+      trace.status[place] === ABSENT ? 0 : trace.length[place]! - (trace.below[place]! > 0 ? covered(trace, place) : 0);
   }
   trace.path = criticalPath(trace);
 }

@@ -9,7 +9,16 @@ export function treeOf({ start, texts, spans, message }: Outline): Trace {
   const received = spans.start.length;
   const count = spans.ids.length / 2;
   const { order, parent, depth, below } = inOrder(spans.parent, received, count);
-  const trace: Trace = { ...emptyTrace(count), start, absent: count - received, partial: message, texts, parent, depth, below };
+  const trace: Trace = {
+    ...emptyTrace(count),
+    start,
+    absent: count - received,
+    partial: message,
+    texts,
+    parent,
+    depth,
+    below,
+  };
   for (let place = count - 1; place >= 0; place--) {
     const i = order[place]!;
     trace.ids[2 * place] = spans.ids[2 * i]!;
@@ -133,7 +142,7 @@ export function runsIn(trace: Trace): Runs {
   trace.status.forEach((status, place) => (errorsBefore[place + 1] = errorsBefore[place]! + Number(status === ERROR)));
   const hasErrors = (place: number) => errorsBefore[after(trace, place)]! > errorsBefore[place]!;
   const look = (begin: number, end: number) => {
-    for (let first = begin; first < end; ) {
+    for (let first = begin; first < end;) {
       const run = { first, end: after(trace, first), count: 1, total: trace.length[first]! };
       while (run.end < end && alike(trace, first, run.end) && hasErrors(first) === hasErrors(run.end)) {
         run.count++;
@@ -162,5 +171,10 @@ export function runsIn(trace: Trace): Runs {
 }
 
 function alike(trace: Trace, a: number, b: number): boolean {
-  return trace.service[a] === trace.service[b] && trace.name[a] === trace.name[b] && trace.status[a] !== ABSENT && trace.status[b] !== ABSENT;
+  return (
+    trace.service[a] === trace.service[b] &&
+    trace.name[a] === trace.name[b] &&
+    trace.status[a] !== ABSENT &&
+    trace.status[b] !== ABSENT
+  );
 }

@@ -26,5 +26,7 @@ function withOwnColumns(answer: unknown, columns: ArrayBuffer[]): unknown {
     columns.push(copy.buffer);
     return copy;
   }
-  return answer?.constructor === Object ? Object.fromEntries(Object.entries(answer).map(([name, part]) => [name, withOwnColumns(part, columns)])) : answer;
+  return answer?.constructor === Object
+    ? Object.fromEntries(Object.entries(answer).map(([name, part]) => [name, withOwnColumns(part, columns)]))
+    : answer;
 }

@@ -1,0 +1,90 @@
+import { useEffect, useState } from 'preact/hooks';
+
+import { ApiError } from '../api/client';
+import { fieldNames } from '../api/tags';
+import { visible } from '../api/values';
+import { Problem } from '../parts/Parts';
+import { usePartial } from '../state/partial';
+import { rangeOf } from '../state/range';
+import { change, currentView, show, type View } from '../state/url';
+import { Builder } from './Builder';
+import { filterOf, traceIdIn } from './conditions';
+import { Library } from './Library';
+import { useCorrection, useMistake } from './mistake';
+import { QueryBox } from './QueryBox';
+import { RangeField } from './RangeField';
+import { isPlain, understood } from './typed';
+
+interface Props {
+  view: View;
+  action: string;
+  /** The view's error, if the view lets this field show it beside the offending part of the query. */
+  failure?: unknown;
+  /** Whether the view has no selectable time range. */
+  timeless?: boolean;
+  onAgain(): void;
+}
+
+/** The query and time range of a view. */
+export function QueryBar({ view, action, failure, timeless = false, onAgain }: Props) {
+  const query = view.q ?? '';
+  const [draft, setDraft] = useState(query);
+  useEffect(() => setDraft(query), [query]);
+  const refused = failure instanceof ApiError && failure.status === 400 && draft === query;
+  const mistake = useMistake(draft, refused);
+  const [runs, setRuns] = useState(0);
+  const partial = usePartial([query, view.since, view.start, view.end, view.tab, view.by, view.sel, view.tenant, runs]);
+  const range = () => rangeOf(currentView());
+  const wrong = mistake === 'unknown' ? undefined : mistake;
+  const correction = useCorrection(wrong || draft === query ? draft : '', range);
+  const run = async (typed: string) => {
+    const id = traceIdIn(typed);
+    if (id) {
+      show({ p: 'trace', id });
+      return;
+    }
+    const meant = understood(typed, isPlain(typed) && /[=<>~]/.test(typed) ? await fieldNames('', range()) : []);
+    setDraft(meant);
+    if (meant === (currentView().q ?? '')) {
+      setRuns(runs + 1);
+      onAgain();
+    } else {
+      change({ q: meant, limit: undefined });
+    }
+  };
+  return (
+    <>
+      <section class="ask" aria-label="Query">
+        <div class="line">
+          <div class="query">
+            <QueryBox
+              text={draft}
+              range={range}
+              mistake={wrong && correction ? { ...wrong, message: '' } : wrong}
+              onChange={setDraft}
+              onRun={run}
+            />
+            <Library query={draft} onRun={run} />
+          </div>
+          {!timeless && <RangeField view={view} />}
+          <button type="button" class="main run" onClick={() => run(draft)}>
+            {action}
+          </button>
+        </div>
+        {correction && (
+          <p class="correction" role="status">
+            {wrong
+              ? 'This is not valid TraceQL. Did you mean'
+              : 'A duration without a unit is in nanoseconds. Did you mean'}
+            <button type="button" class="chip" onClick={() => run(correction)}>
+              <code>{visible(correction)}</code>
+            </button>
+          </p>
+        )}
+        {(!mistake || filterOf(query)) && <Builder query={filterOf(draft) ? draft : query} range={range} onRun={run} />}
+      </section>
+      {partial && <p class="note">{`The figures are partial: ${visible(partial)}`}</p>}
+      {failure !== undefined && !mistake && <Problem failure={failure} />}
+    </>
+  );
+}

@@ -1,0 +1,241 @@
+import { useEffect, useMemo } from 'preact/hooks';
+
+import { visible } from '../../api/values';
+import { count, duration, signed, time } from '../../parts/format';
+import { Problem, Service } from '../../parts/Parts';
+import { useAnswer } from '../../state/answer';
+import { change, linkTo, useView } from '../../state/url';
+import { causeIn } from '../../trace/cause';
+import { changeOf, type Change, type Comparison } from '../../trace/comparison';
+import { errorsIn, idOf, nameOf, placeOf, serviceOf, type Trace } from '../../trace/model';
+import { OpenTrace } from '../../trace/openTrace';
+import { foldingOf, foldingText, revealing, rowsOf, turned } from '../../trace/rows';
+import { typicalFor } from '../../trace/typical';
+import { ChangedFields, DetailsOfBoth } from './ChangedFields';
+import { ComparedSpans } from './ComparedSpans';
+
+/** Two traces in one tree. If no first trace is given, a typical trace like the second is used. */
+export function Compare() {
+  const { a, b, tenant } = useView();
+  const { value: second, failure } = useAnswer(
+    async (signal) => (b ? OpenTrace.read(b, signal) : undefined),
+    [b, tenant],
+  );
+  const { failure: noneTypical } = useAnswer(
+    async (signal) => {
+      if (second && !a) {
+        change({ a: await typicalFor(second.id, second.trace, signal) }, true);
+      }
+    },
+    [second, a],
+  );
+  const first = useAnswer(async (signal) => (a ? OpenTrace.read(a, signal) : undefined), [a, tenant]);
+  const both = useAnswer(
+    async () => (first.value && second ? first.value.analyst.compared(second.trace) : undefined),
+    [first.value, second],
+  );
+  useEffect(() => {
+    document.title = 'Compare – tempo';
+  }, []);
+  const problem = failure ?? noneTypical ?? first.failure ?? both.failure;
+  const missing = [first.value, second].find((one) => one?.trace.count === 0);
+  return (
+    <>
+      <section class="heading compare">
+        <h1>Compare</h1>
+        <Side name="a" open={first.value} />
+        <button
+          type="button"
+          class="quiet icon"
+          title="Swap"
+          aria-label="Swap the traces"
+          onClick={() => change({ a: b, b: a })}
+        >
+          ⇄
+        </button>
+        <Side name="b" open={second} />
+      </section>
+      {problem !== undefined && <Problem failure={problem} />}
+      {missing && <Problem failure={`There is no trace ${missing.id}.`} />}
+      {!missing && problem === undefined && a && b && (
+        <>
+          {both.value && first.value && second ? (
+            <Differences first={first.value} second={second} both={both.value} />
+          ) : (
+            <p class="loading" role="status">
+              Reading both traces …
+            </p>
+          )}
+        </>
+      )}
+    </>
+  );
+}
+
+/** One of the traces, and the field to choose another. */
+function Side({ name, open }: { name: 'a' | 'b'; open: OpenTrace | undefined }) {
+  const trace = open?.trace.count ? open.trace : undefined;
+  return (
+    <div class={`side ${name}`}>
+      <i aria-hidden="true" />
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          change({
+            [name]: new FormData(event.currentTarget).get('id')?.toString().trim(),
+            span: undefined,
+            fold: undefined,
+          });
+        }}
+      >
+        <input
+          key={open?.id}
+          name="id"
+          aria-label={name === 'a' ? 'Id of the first trace' : 'Id of the second trace'}
+          placeholder="Trace id"
+          pattern="\s*[0-9a-fA-F]{1,32}\s*"
+          title="up to 32 digits from 0 to 9 and a to f"
+          required
+          spellcheck={false}
+          autocomplete="off"
+          defaultValue={open?.id}
+        />
+      </form>
+      {trace && (
+        <a href={linkTo({ p: 'trace', id: open?.id })}>
+          <Service name={serviceOf(trace, 0)} /> <b>{visible(nameOf(trace, 0))}</b>
+        </a>
+      )}
+      {trace && (
+        <span class="hint">{`${duration(trace.duration)} · ${time(Number(trace.start / 1_000_000n), true)} · ${count(trace.count, 'span')}`}</span>
+      )}
+    </div>
+  );
+}
+
+const WORDS: Record<Exclude<Change, ''>, string> = {
+  added: 'added',
+  removed: 'removed',
+  slower: 'slower',
+  faster: 'faster',
+  failed: '✕ fail now',
+  recovered: '✓ no longer fail',
+};
+
+function Differences({ first, second, both }: { first: OpenTrace; second: OpenTrace; both: Comparison }) {
+  const view = useView();
+  const { trace } = both;
+  const changes = useMemo(
+    () => Array.from({ length: trace.count }, (_, place) => changeOf(both, first.trace, second.trace, place)),
+    [both],
+  );
+  const changed = useMemo(() => changes.flatMap((one, place) => (one ? [place] : [])), [changes]);
+  const selected = useMemo(() => placeOf(trace, view.span), [trace, view.span]);
+  const folding = useMemo(() => revealing(trace, foldingOf(trace, view.fold), selected), [trace, view.fold, selected]);
+  const only = view.only === '1';
+  const rows = useMemo(
+    () => rowsOf(trace, folding, only ? changed : undefined, selected),
+    [trace, folding, only, changed, selected],
+  );
+  const select = (place: number) => change({ span: place < 0 ? undefined : idOf(trace, place) }, true);
+  const outcome = useMemo(() => outcomeOf(first.trace, second.trace), [both]);
+  const fields = view.tab === 'fields';
+  return (
+    <>
+      <p class="verdict">
+        <b>{outcome}</b>
+        {verdictOn(both, first.trace.duration, second.trace.duration)}
+      </p>
+      <div class="tools">
+        <div class="tabs" role="tablist">
+          <button type="button" role="tab" aria-selected={!fields} onClick={() => change({ tab: undefined })}>
+            Spans
+          </button>
+          <button type="button" role="tab" aria-selected={fields} onClick={() => change({ tab: 'fields' })}>
+            Changed fields
+          </button>
+        </div>
+        {!fields && (
+          <div class="find">
+            {(Object.keys(WORDS) as (keyof typeof WORDS)[]).map((kind) => {
+              const spans = changes.filter((one) => one === kind).length;
+              return (
+                spans > 0 && <span class={`change ${kind}`}>{`${spans.toLocaleString('en')} ${WORDS[kind]}`}</span>
+              );
+            })}
+            <label class="check">
+              <input
+                type="checkbox"
+                checked={only}
+                onChange={(event) => change({ only: event.currentTarget.checked ? '1' : undefined }, true)}
+              />{' '}
+              differences only
+            </label>
+          </div>
+        )}
+      </div>
+      {fields ? (
+        <ChangedFields a={first.id} b={second.id} />
+      ) : (
+        <div class="trace">
+          <div class="spans">
+            <ComparedSpans
+              first={first.trace}
+              second={second.trace}
+              both={both}
+              changes={changes}
+              rows={rows}
+              folding={folding}
+              selected={selected}
+              onSelect={select}
+              onTurn={(row) => change({ fold: foldingText(trace, turned(folding, row)) }, true)}
+            />
+          </div>
+          {selected >= 0 && (
+            <DetailsOfBoth
+              key={selected}
+              first={first}
+              second={second}
+              both={both}
+              place={selected}
+              onClose={() => select(-1)}
+            />
+          )}
+        </div>
+      )}
+    </>
+  );
+}
+
+/** Says that only one of the traces failed, and where; empty if both or neither did. */
+function outcomeOf(first: Trace, second: Trace): string {
+  const [before, after] = [causeIn(first, errorsIn(first)), causeIn(second, errorsIn(second))];
+  const where = (trace: Trace, place: number) => visible(`${serviceOf(trace, place)} ${nameOf(trace, place)}`);
+  if (before < 0 === after < 0) {
+    return '';
+  }
+  return after >= 0
+    ? `The second failed in ${where(second, after)}; the first did not. `
+    : `The first failed in ${where(first, before)}; the second did not. `;
+}
+
+/**
+ * Whether the second trace is longer, which operations contribute most, and which changed in the opposite direction.
+ */
+function verdictOn({ trace, causes }: Comparison, before: number, after: number): string {
+  const by = after - before;
+  if (Math.abs(by) < 0.02 * Math.max(before, after)) {
+    return 'Both took about as long.';
+  }
+  const named = (longer: boolean) =>
+    causes
+      .filter((cause) => cause.by > 0 === longer && Math.abs(cause.by) > 0.1 * Math.abs(by))
+      .slice(0, 3)
+      .map(
+        (cause) =>
+          `${visible(trace.texts[cause.service] || 'unnamed')} ${visible(trace.texts[cause.name] ?? '')} (${signed(cause.by)})`,
+      )
+      .join(', ');
+  const [most, against] = [named(by > 0), named(by < 0)];
+  return `The second took ${duration(Math.abs(by))} ${by > 0 ? 'longer' : 'less'}${most && `, mostly because of ${most}`}${against && `, although it spent ${by > 0 ? 'less' : 'more'} time in ${against}`}.`;
+}

@@ -1,0 +1,101 @@
+import type { ComponentChildren } from 'preact';
+
+import { duration, signed } from '../../parts/format';
+import type { Change, Comparison } from '../../trace/comparison';
+import { after, endOf, type Trace } from '../../trace/model';
+import type { Folding, Rows } from '../../trace/rows';
+import { Bar, Beside, JoinedParts, type Part } from '../trace/Bars';
+import { SpanTree, type SpanRow, type Window } from '../trace/SpanTree';
+
+/** Labels take this multiple of a duration label's width, but at most this percentage of the total width. */
+const WIDER = 1.7;
+const WIDEST = 45;
+
+interface Props {
+  first: Trace;
+  second: Trace;
+  both: Comparison;
+  changes: Change[];
+  rows: Rows;
+  folding: Folding;
+  selected: number;
+  onSelect(place: number): void;
+  onTurn(row: number): void;
+}
+
+/** Two bars for each span: the upper for the first trace, the lower for the second. */
+export function ComparedSpans(props: Props) {
+  const { first, second, both, changes } = props;
+  // With room for a text after the last bar.
+  const window: Window = { from: 0, to: Math.max(1, both.trace.duration * 1.14) };
+  return (
+    <SpanTree
+      {...props}
+      trace={both.trace}
+      window={window}
+      title="Time in both traces"
+      first={undefined}
+      stateOf={({ place, run }) => (run < 0 && changes[place] ? `change ${changes[place]}` : '')}
+      marksOf={() => null}
+      timesOf={(row, label) => {
+        const before = timesIn(both.trace, first, both.a, row, window);
+        const now = timesIn(both.trace, second, both.b, row, window);
+        const all = [...before.bars, ...now.bars];
+        const place = { from: Math.min(...all.map(({ from }) => from)), to: Math.max(...all.map(({ to }) => to)) };
+        return (
+          <>
+            {before.bars.map((part) => (
+              <Bar window={window} kind="before" {...part} />
+            ))}
+            {now.bars.map((part) => (
+              <Bar window={window} kind="after" {...part} />
+            ))}
+            <Beside window={window} {...place} label={Math.min(WIDEST, WIDER * label)}>
+              {textFor(changes[row.place]!, row, before, now)}
+            </Beside>
+          </>
+        );
+      }}
+      causes={[both, changes]}
+    />
+  );
+}
+
+/** When the spans of a row ran in one of the traces. */
+interface Times {
+  bars: Part[];
+  spans: number;
+  /** Total nanoseconds. */
+  total: number;
+}
+
+function timesIn(tree: Trace, trace: Trace, places: Int32Array, { place, run }: SpanRow, window: Window): Times {
+  const joined = new JoinedParts(window);
+  let [spans, total] = [0, 0];
+  for (let at = place; at < (run < 0 ? place + 1 : tree.runs.end[run]!); at = after(tree, at)) {
+    const here = places[at]!;
+    if (here >= 0) {
+      joined.add(trace.from[here]!, endOf(trace, here));
+      spans++;
+      total += trace.length[here]!;
+    }
+  }
+  return { bars: joined.parts, spans, total };
+}
+
+function textFor(change: Change, { run }: SpanRow, before: Times, now: Times): ComponentChildren {
+  const by = now.total - before.total;
+  if (run >= 0 && before.spans !== now.spans) {
+    return `${before.spans} → ${now.spans} spans, ${signed(by)}`;
+  }
+  if (before.spans === 0 || now.spans === 0) {
+    return (
+      <>
+        <span class="word">{now.spans === 0 ? 'removed · ' : 'added · '}</span>
+        {duration(Math.abs(by))}
+      </>
+    );
+  }
+  const words = change === 'failed' ? '✕ ' : change === 'recovered' ? '✓ ' : '';
+  return change ? words + signed(by) : duration(now.total);
+}

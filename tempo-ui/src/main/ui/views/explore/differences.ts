@@ -1,0 +1,113 @@
+import { labelLiteral, labelOf, type Series } from '../../api/metrics';
+import { fieldName } from '../../api/tags';
+import { textOf } from '../../api/values';
+
+/** A value of a field, and its share among the selected and among the other spans, from 0 to 1. */
+export interface Share {
+  text: string;
+  /** In TraceQL syntax; undefined for values that cannot be compared. */
+  literal?: string;
+  selected: number;
+  others: number;
+}
+
+export interface Difference {
+  field: string;
+  /** How far the values' shares differ: from 0 (equal shares) to 1 (no value in common). */
+  distance: number;
+  /** The same, but only the statistically significant part. */
+  evidence: number;
+  values: Share[];
+  /** Whether a side has more values than are listed. A share of 0 then only means that the value is rare. */
+  hasMore: { selected: boolean; others: boolean };
+}
+
+export interface Comparison {
+  selected: number;
+  others: number;
+  differences: Difference[];
+}
+
+const NEGLIGIBLE = 0.02;
+/** For a confidence of 95%, one-sided. */
+const Z = 1.645;
+
+/** The result of `compare` by field, largest difference first. */
+export function comparisonOf(series: Series[]): Comparison {
+  const fields = new Map<string, { totals: Record<string, number>; values: Map<string, Share> }>();
+  for (const one of series) {
+    const meta = labelOf(one, '__meta_type') ?? '';
+    const label = one.labels?.find(({ key }) => key !== '__meta_type');
+    if (!label) {
+      continue;
+    }
+    const field = fields.get(label.key) ?? { totals: {}, values: new Map<string, Share>() };
+    fields.set(label.key, field);
+    const count = Number(one.value ?? 0);
+    if (meta.endsWith('_total')) {
+      field.totals[meta] = count;
+      continue;
+    }
+    const text = textOf(label.value);
+    const literal = labelLiteral(label);
+    const share = field.values.get(literal ?? text) ?? { text, literal, selected: 0, others: 0 };
+    field.values.set(literal ?? text, share);
+    share[meta === 'selection' ? 'selected' : 'others'] += count;
+  }
+  // The span totals come from fields that all spans have.
+  const most = (total: string) => Math.max(0, ...[...fields.values()].map(({ totals }) => totals[total] ?? 0));
+  const [selected, others] = [most('selection_total'), most('baseline_total')];
+  const differences = [...fields].map(([key, { totals, values }]): Difference => {
+    const shares = [...values.values()].map((share) => ({
+      ...share,
+      selected: share.selected / Math.max(1, selected),
+      others: share.others / Math.max(1, others),
+    }));
+    const listed = (side: 'selected' | 'others') => [...values.values()].reduce((sum, share) => sum + share[side], 0);
+    const missing = {
+      selected: 1 - (totals.selection_total ?? 0) / Math.max(1, selected),
+      others: 1 - (totals.baseline_total ?? 0) / Math.max(1, others),
+    };
+    const absent = Math.abs(missing.selected - missing.others);
+    return {
+      field: quoted(key),
+      distance: (absent + shares.reduce((sum, share) => sum + Math.abs(share.selected - share.others), 0)) / 2,
+      evidence: [...shares, missing].reduce((sum, share) => sum + excess(share, selected, others), 0),
+      hasMore: {
+        selected: listed('selected') < (totals.selection_total ?? 0),
+        others: listed('others') < (totals.baseline_total ?? 0),
+      },
+      // Values typical of the selected spans come first.
+      values: shares.sort((a, b) => b.selected - b.others - (a.selected - a.others)),
+    };
+  });
+  return {
+    selected,
+    others,
+    differences: differences
+      .filter(({ distance }) => distance > NEGLIGIBLE)
+      .sort((a, b) => b.evidence - a.evidence || b.distance - a.distance),
+  };
+}
+
+/**
+ * A lower bound on how much more frequent a value is among the selected spans. Without it, ids and ports would differ
+ * most.
+ */
+function excess(share: { selected: number; others: number }, selected: number, others: number): number {
+  const least = wilsonBound(share.selected, selected, -Z) - wilsonBound(share.others, others, Z);
+  return least > NEGLIGIBLE ? least : 0;
+}
+
+/** A bound of the Wilson score interval for a share observed in a sample. */
+function wilsonBound(share: number, size: number, z: number): number {
+  const n = Math.max(1, size);
+  return (
+    (share + (z * z) / (2 * n) + z * Math.sqrt((share * (1 - share)) / n + (z * z) / (4 * n * n))) / (1 + (z * z) / n)
+  );
+}
+
+function quoted(key: string): string {
+  const [, scope, name] = /^(span|resource|event|link|instrumentation)\.([^]*)$/.exec(key) ?? [];
+  return scope && name ? fieldName(scope, name) : key;
+}

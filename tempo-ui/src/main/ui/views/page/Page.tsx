@@ -1,0 +1,188 @@
+import { useEffect, useRef } from 'preact/hooks';
+
+import { later } from '../../parts/later';
+import { traceIdIn } from '../../query/conditions';
+import { currentSettings, prefer, useSettings, type Settings } from '../../state/settings';
+import { linkTo, show, useView } from '../../state/url';
+import { Search } from '../search/Search';
+import { Account } from './Account';
+import { TimeMenu } from './TimeMenu';
+
+const TraceView = later(() => import('../trace/TraceView').then((view) => view.TraceView));
+const VIEWS: Record<string, ReturnType<typeof later>> = {
+  errors: later(() => import('../errors/Errors').then((view) => view.Errors)),
+  explore: later(() => import('../explore/Explore').then((view) => view.Explore)),
+  map: later(() => import('../map/ServiceMap').then((view) => view.ServiceMap)),
+  live: later(() => import('../live/Live').then((view) => view.Live)),
+  compare: later(() => import('../compare/Compare').then((view) => view.Compare)),
+  status: later(() => import('../status/Status').then((view) => view.Status)),
+};
+
+const THEMES: Record<Settings['theme'], [Settings['theme'], string]> = {
+  system: ['light', 'as the system'],
+  light: ['dark', 'light'],
+  dark: ['system', 'dark'],
+};
+
+export function Page() {
+  const view = useView();
+  const settings = useSettings();
+  const help = useRef<HTMLDialogElement>(null);
+  useEffect(() => {
+    const pressed = (event: KeyboardEvent) => {
+      const typing = event.target instanceof Element && event.target.closest('input, textarea, select, dialog');
+      if (typing || event.ctrlKey || event.metaKey || event.altKey) {
+        return;
+      }
+      const letters = currentSettings().letters === 'on';
+      if (event.key === 'ArrowDown' && event.target === document.body && focusContent()) {
+        event.preventDefault();
+      } else if (event.key === '/' && letters) {
+        event.preventDefault();
+        const field = document.querySelector<HTMLElement>('#query, #find');
+        (field?.shadowRoot?.querySelector<HTMLElement>('.cm-content') ?? field)?.focus();
+      } else if (event.key === '?' && letters) {
+        help.current?.showModal();
+      }
+    };
+    addEventListener('keydown', pressed);
+    return () => removeEventListener('keydown', pressed);
+  }, []);
+  const [nextTheme, theme] = THEMES[settings.theme];
+  const search = { q: view.q, since: view.since, start: view.start, end: view.end };
+  const page = view.p && (view.p === 'trace' || VIEWS[view.p]) ? view.p : 'search';
+  const Shown = VIEWS[page] ?? Search;
+  const open = (event: SubmitEvent) => {
+    event.preventDefault();
+    const field = (event.currentTarget as HTMLFormElement).elements.namedItem('id') as HTMLInputElement;
+    const typed = field.value.trim();
+    const id = /^[0-9a-f]{1,32}$/i.test(typed) ? typed : traceIdIn(typed);
+    field.setCustomValidity(id ? '' : 'A trace id has up to 32 digits from 0 to 9 and a to f.');
+    if (field.reportValidity() && id) {
+      field.value = '';
+      show({ p: 'trace', id });
+    }
+  };
+  return (
+    <>
+      <header class="top">
+        <button
+          type="button"
+          class="main skip"
+          onClick={() => focusContent() || document.querySelector('main')!.focus()}
+        >
+          Skip to the results
+        </button>
+        <a class="brand" href={linkTo({})} aria-label="tempo, newest traces">
+          <img src="icon.svg" alt="" width="22" height="22" /> tempo
+        </a>
+        <nav aria-label="Views">
+          {LINKS.map(([name, text]) => (
+            <a
+              key={name}
+              href={linkTo({ ...search, p: name === 'search' ? undefined : name })}
+              aria-current={page === name ? 'page' : undefined}
+            >
+              {text}
+            </a>
+          ))}
+        </nav>
+        <form class="open" onSubmit={open}>
+          <input
+            name="id"
+            aria-label="Open a trace by its id"
+            placeholder="Trace id"
+            spellcheck={false}
+            autocomplete="off"
+            onInput={(event) => event.currentTarget.setCustomValidity('')}
+          />
+        </form>
+        <Account />
+        <TimeMenu />
+        <button
+          type="button"
+          class="quiet icon"
+          aria-label={`Colours: ${theme}`}
+          title={`Colours: ${theme}`}
+          onClick={() => prefer({ theme: nextTheme })}
+        >
+          {settings.theme === 'light' ? '☀' : settings.theme === 'dark' ? '☾' : '◐'}
+        </button>
+        <button
+          type="button"
+          class="quiet icon"
+          aria-label="Help"
+          title="Help"
+          onClick={() => help.current?.showModal()}
+        >
+          ?
+        </button>
+      </header>
+      <main class={page} tabIndex={-1}>
+        {/* A hidden heading for the views that have no visible one. */}
+        {['search', 'errors', 'explore', 'map', 'live'].includes(page) && (
+          <h1 class="unseen">{LINKS.find(([name]) => name === page)?.[1]}</h1>
+        )}
+        {page === 'trace' ? <TraceView key={view.id} /> : <Shown />}
+      </main>
+      <dialog ref={help} aria-labelledby="help-title">
+        <h2 id="help-title">Help</h2>
+        <p>
+          Type words to find spans by their names, values and messages, <code>key=value</code> for one field, or
+          TraceQL, such as <code>{'{ status = error && duration > 1s }'}</code>. Every view is a link: copy the address
+          to share it.
+        </p>
+        <table>
+          <tbody>
+            {KEYS.map(([key, action]) => (
+              <tr>
+                <th scope="row">
+                  <kbd>{key}</kbd>
+                </th>
+                <td>{action}</td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={settings.letters === 'on'}
+            onChange={(event) => prefer({ letters: event.currentTarget.checked ? 'on' : 'off' })}
+          />
+          single keys work as above
+        </label>
+        <form method="dialog">
+          <button class="main">Close</button>
+        </form>
+      </dialog>
+    </>
+  );
+}
+
+/** Moves the focus to the first result or to the spans; false if the view has neither. */
+function focusContent(): boolean {
+  const first = document.querySelector<HTMLElement>('.found a, .error-groups a, .waterfall');
+  first?.focus();
+  return first !== null;
+}
+
+const LINKS = [
+  ['search', 'Search'],
+  ['errors', 'Errors'],
+  ['explore', 'Explore'],
+  ['map', 'Map'],
+  ['live', 'Live'],
+  ['status', 'Status'],
+] as const;
+
+const KEYS = [
+  ['/', 'go to the query, or in a trace to the search in it'],
+  ['↑ ↓', 'the result or span above or below'],
+  ['← →', 'fold or unfold the spans below a span'],
+  ['Enter', 'open or close the details of a span'],
+  ['n p', 'next or previous match'],
+  ['e', 'the cause of a failure, then the next error'],
+  ['+ − 0', 'in the map: zoom in, zoom out, fit'],
+  ['Esc', 'close the details'],
+];

@@ -1,0 +1,84 @@
+import { useId, useState } from 'preact/hooks';
+
+import { fieldNames } from '../../api/tags';
+import { visible } from '../../api/values';
+import { focusFirst } from '../../parts/Parts';
+import { stagesOf, written } from '../../query/stages';
+import { rangeOf } from '../../state/range';
+import { change, currentView, type View } from '../../state/url';
+
+/** The name that a field has in results. */
+export function keyOf(field: string): string {
+  return field.replace(/^(parent\.)?(span|resource|event|link|instrumentation)?\./, '').replace(/^"(.*)"$/, '$1');
+}
+
+function show(columns: string[]): void {
+  change({ q: written({ ...stagesOf(currentView().q ?? ''), columns }) });
+}
+
+/** The names of the columns that a query selects, above the spans that were found. */
+export function ColumnNames({ columns }: { columns: string[] }) {
+  return (
+    <div class="columns" style={{ '--columns': String(columns.length) }}>
+      <span>Matching spans</span>
+      {columns.map((column) => (
+        <span title={column}>
+          <span>{visible(keyOf(column))}</span>
+          <button
+            type="button"
+            aria-label={`Remove the column ${keyOf(column)}`}
+            onClick={() => show(columns.filter((one) => one !== column))}
+          >
+            ×
+          </button>
+        </span>
+      ))}
+    </div>
+  );
+}
+
+/** Adds a field to the columns shown for each span. */
+export function AddColumn({ view }: { view: View }) {
+  const list = useId();
+  const [names, setNames] = useState<string[]>();
+  const { spans, columns } = stagesOf(view.q ?? '');
+  if (!names) {
+    return (
+      <button
+        type="button"
+        class="quiet"
+        onClick={() => {
+          setNames([]);
+          void fieldNames(spans, rangeOf(view)).then((found) => setNames((open) => open && found));
+        }}
+      >
+        + Column
+      </button>
+    );
+  }
+  const add = (event: Event) => {
+    const name = (event.currentTarget as HTMLInputElement).value.trim();
+    if (name && !columns.includes(name)) {
+      show([...columns, name]);
+    }
+    setNames(undefined);
+  };
+  return (
+    <>
+      <input
+        class="column"
+        aria-label="Field for a new column"
+        placeholder="field"
+        list={list}
+        ref={focusFirst}
+        onChange={add}
+        onBlur={() => setNames(undefined)}
+      />
+      <datalist id={list}>
+        {names.map((name) => (
+          <option value={name} />
+        ))}
+      </datalist>
+    </>
+  );
+}

@@ -1,0 +1,223 @@
+import { useEffect, useState } from 'preact/hooks';
+
+import { tracesOf } from '../../api/search';
+import { visible } from '../../api/values';
+import { time } from '../../parts/format';
+import { Copy } from '../../parts/Parts';
+import { conditionText, filterOf, queryOf, type Condition } from '../../query/conditions';
+import { stagesOf, written } from '../../query/stages';
+import { variantsOf } from '../../query/typed';
+import type { Range } from '../../state/range';
+import { currentView, linkTo, type View } from '../../state/url';
+import { startMillis } from './Results';
+
+const REACHES_BACK = 7 * 86400;
+const DAY = 86400;
+const LOOK_AGAIN_MILLIS = 2000;
+
+/** Times are those of the newest trace, in unix milliseconds. */
+type Reason =
+  | { kind: 'no spans' }
+  | { kind: 'none then'; newest: number }
+  | { kind: 'none match'; conditions: Condition[]; variants: string[]; last?: number };
+
+async function newestOf(query: string, range: Range, signal: AbortSignal): Promise<number | undefined> {
+  const [newest] = await tracesOf({ query, range, limit: 1 }, signal);
+  return newest && startMillis(newest);
+}
+
+/** Queries that differ from this one in a single condition, and that find something. */
+async function variantsThatMatch(query: string, range: Range, signal: AbortSignal): Promise<string[]> {
+  const conditions = filterOf(query) ?? [];
+  const variants = conditions.flatMap((old) =>
+    variantsOf(old).map((variant) => queryOf(conditions.map((one) => (one === old ? variant : one)))),
+  );
+  const found = await Promise.all(variants.map((variant) => newestOf(variant, range, signal).catch(() => undefined)));
+  return variants.filter((_, i) => found[i] !== undefined).map((spans) => written({ ...stagesOf(query), spans }));
+}
+
+/** The conditions that keep a query from finding anything: removing any one of them gives results. */
+async function tooMany(query: string, range: Range, signal: AbortSignal): Promise<Condition[]> {
+  const conditions = filterOf(query) ?? [];
+  const others =
+    conditions.length > 1 ? conditions.map((left) => queryOf(conditions.filter((one) => one !== left))) : [];
+  const found = await Promise.all(others.map((other) => newestOf(other, range, signal)));
+  return conditions.filter((_, i) => found[i] !== undefined);
+}
+
+/** Says why nothing was found, and what to do. While there are no spans at all, it waits for the first. */
+export function NoResults({ view, range, onSpans }: { view: View; range: Range; onSpans(): void }) {
+  const [reason, setReason] = useState<Reason>();
+  const query = view.q ?? '';
+  useEffect(() => {
+    const control = new AbortController();
+    const { signal } = control;
+    let again: number | undefined;
+    const look = async () => {
+      const now = Math.ceil(Date.now() / 1000);
+      if (query && (await newestOf('{}', range, signal))) {
+        const [conditions, variants] = await Promise.all([
+          tooMany(query, range, signal),
+          variantsThatMatch(query, range, signal),
+        ]);
+        setReason({ kind: 'none match', conditions, variants });
+        const last =
+          range.start > now - DAY
+            ? await newestOf(stagesOf(query).spans, { start: now - DAY, end: now }, signal)
+            : undefined;
+        setReason((known) => (known?.kind === 'none match' ? { ...known, last } : known));
+        return;
+      }
+      const newest = await newestOf('{}', { start: now - REACHES_BACK + 60, end: now }, signal);
+      if (newest === undefined) {
+        setReason({ kind: 'no spans' });
+        again = setTimeout(() => void look().catch(() => {}), LOOK_AGAIN_MILLIS);
+      } else if (newest / 1000 >= range.start && !view.end) {
+        onSpans();
+      } else {
+        setReason({ kind: 'none then', newest });
+      }
+    };
+    look().catch(() => {});
+    return () => {
+      control.abort();
+      clearTimeout(again);
+    };
+  }, [query, range.start, range.end]);
+  if (!reason) {
+    return null;
+  }
+  if (reason.kind === 'no spans') {
+    return <FirstSpan />;
+  }
+  if (reason.kind === 'none then') {
+    return (
+      <div class="nothing">
+        <h1>No traces in this time</h1>
+        <p>{`The newest trace is from ${time(reason.newest)}.`}</p>
+        <a class="button" href={hourAround(reason.newest, view)}>
+          Show the hour around it
+        </a>
+      </div>
+    );
+  }
+  const { conditions, variants, last } = reason;
+  return (
+    <div class="nothing">
+      <h1>No span matches</h1>
+      <p>There are traces in this time, but none with all that the query asks for.</p>
+      {variants.map((variant) => (
+        <p class="correction">
+          Did you mean
+          <a class="chip" href={linkTo({ ...view, q: variant })}>
+            <code>{visible(variant)}</code>
+          </a>
+        </p>
+      ))}
+      {conditions.length > 0 && (
+        <p>
+          Some match without{' '}
+          {conditions.map((left) => (
+            <a
+              class="chip"
+              href={linkTo({
+                ...view,
+                q: queryOf((filterOf(query) ?? []).filter((one) => conditionText(one) !== conditionText(left))),
+              })}
+            >
+              <code>{visible(conditionText(left))}</code>
+            </a>
+          ))}
+        </p>
+      )}
+      {last !== undefined && <p>{`The last match is from ${time(last)}.`}</p>}
+      {last !== undefined && (
+        <a class="button" href={hourAround(last, view)}>
+          Show the hour around it
+        </a>
+      )}{' '}
+      <a class="button" href={linkTo({ ...view, q: undefined })}>
+        Show all traces
+      </a>{' '}
+      {last === undefined && !view.end && view.since !== '7d' && (
+        <a class="button" href={linkTo({ ...view, since: '7d' })}>
+          Search the last 7 days
+        </a>
+      )}
+    </div>
+  );
+}
+
+function hourAround(millis: number, view: View): string {
+  const [start, end] = [Math.floor(millis / 1000) - 1800, Math.ceil(millis / 1000) + 1800];
+  return linkTo({ ...view, since: undefined, start: String(start), end: String(end) });
+}
+
+function FirstSpan() {
+  const endpoint = `http://${location.hostname}:4318`;
+  // The tenant comes from the URL, and ends up in a shell command.
+  const tenant = currentView().tenant?.replace(/[^\w.-].*/s, '');
+  const [one] = useState(() => oneSpan(endpoint, tenant));
+  const variables = [
+    `EXPORTER_OTLP_ENDPOINT=${endpoint}`,
+    'EXPORTER_OTLP_PROTOCOL=http/protobuf',
+    ...(tenant ? [`EXPORTER_OTLP_HEADERS=X-Scope-OrgID=${tenant}`] : []),
+    'METRICS_EXPORTER=none',
+    'LOGS_EXPORTER=none',
+  ];
+  return (
+    <div class="nothing first">
+      <h1>Waiting for the first span</h1>
+      <p>
+        Start an application with OpenTelemetry and these settings. This server takes only traces, so the last two
+        switch the other exports off.
+      </p>
+      <Command text={variables.map((variable) => `export OTEL_${variable}`).join('\n')} />
+      {['localhost', '127.0.0.1', '[::1]'].includes(location.hostname) && (
+        <p>
+          From another machine or a container, put this machine's address in place of <code>{location.hostname}</code>,
+          and start the server with <code>-distributor.receivers.otlp.http.endpoint=0.0.0.0:4318</code>.
+        </p>
+      )}
+      <p>Or send a single span:</p>
+      <Command text={one} />
+      <p>
+        To look around first, stop this server and start it with the command <code>demo</code>. An example shop then
+        sends traces.
+      </p>
+      <Command text="java -jar tempo.jar demo" />
+      <p class="hint" role="status">
+        The first trace appears here by itself.
+      </p>
+    </div>
+  );
+}
+
+function Command({ text }: { text: string }) {
+  return (
+    <div class="command">
+      <pre>{text}</pre>
+      <Copy text={text} label="Copy the command">
+        Copy
+      </Copy>
+    </div>
+  );
+}
+
+function oneSpan(endpoint: string, tenant: string | undefined): string {
+  const hex = (bytes: number) =>
+    Array.from(crypto.getRandomValues(new Uint8Array(bytes)), (b) => b.toString(16).padStart(2, '0')).join('');
+  const end = BigInt(Date.now()) * 1_000_000n;
+  const span = {
+    traceId: hex(16),
+    spanId: hex(8),
+    name: 'hello',
+    kind: 2,
+    startTimeUnixNano: String(end - 42_000_000n),
+    endTimeUnixNano: String(end),
+  };
+  const resource = { attributes: [{ key: 'service.name', value: { stringValue: 'shell' } }] };
+  const body = { resourceSpans: [{ resource, scopeSpans: [{ spans: [span] }] }] };
+  const header = tenant ? ` -H 'X-Scope-OrgID: ${tenant}'` : '';
+  return `curl ${endpoint}/v1/traces -H 'Content-Type: application/json'${header} -d '${JSON.stringify(body)}'`;
+}

@@ -1,0 +1,53 @@
+import type { FoundTrace } from '../../api/search';
+import { measurable } from '../../api/server';
+import { FAILED, narrowed, wantsTraces } from '../../query/conditions';
+import { alsoWith, inTracesOf, ONE_PER_TRACE, selecting } from '../../query/spanFilters';
+import { measures } from '../../query/stages';
+import { useAnswer } from '../../state/answer';
+import type { Range } from '../../state/range';
+import type { View } from '../../state/url';
+import { densityOf } from './density';
+import { Heatmap } from './Heatmap';
+import { Scatter } from './Scatter';
+
+const TRACE_DURATION = 'trace:duration';
+
+/**
+ * The unit that a search counts: traces, unless its query asks for specific spans. The queries select one span for
+ * each, and for each failed one.
+ */
+export function countedBy(query: string): { noun: 'trace' | 'span'; all: string; failed: string } {
+  const spans = selecting(query);
+  const failed = narrowed(spans, FAILED);
+  return wantsTraces(spans)
+    ? { noun: 'trace', all: alsoWith(spans, ONE_PER_TRACE), failed: inTracesOf(failed, ONE_PER_TRACE) }
+    : { noun: 'span', all: spans, failed };
+}
+
+/** A chart of all matches by time and duration: each trace if all are listed, else a heatmap of counts. */
+export function Overview({
+  traces,
+  more,
+  range,
+  view,
+}: {
+  traces: FoundTrace[];
+  more: boolean;
+  range: Range;
+  view: View;
+}) {
+  const counted = countedBy(view.q ?? '');
+  const field = counted.noun === 'trace' ? TRACE_DURATION : 'duration';
+  const shown = !measures(view.q ?? '');
+  const { value: density, running } = useAnswer(
+    async (signal) => (more && shown ? densityOf(counted, field, (await measurable(range)).range, signal) : undefined),
+    [more, shown, counted.all, range, view.tenant],
+  );
+  if (!shown) {
+    return null;
+  }
+  if (more && density) {
+    return <Heatmap density={density} noun={counted.noun} view={view} field={field} />;
+  }
+  return more && running ? <div class="durations" /> : <Scatter traces={traces} view={view} field={TRACE_DURATION} />;
+}

@@ -1,0 +1,202 @@
+import type { TargetedKeyboardEvent } from 'preact';
+
+import type { FoundTrace } from '../../api/search';
+import { textAt, textOf, visible } from '../../api/values';
+import { Failure } from '../../parts/Failure';
+import { count, duration, shortened, time } from '../../parts/format';
+import { Service } from '../../parts/Parts';
+import { conditionText, FAILED, filterOf, wantsTraces } from '../../query/conditions';
+import { stagesOf } from '../../query/stages';
+import { linkTo, type View } from '../../state/url';
+import { ColumnNames, keyOf } from './Columns';
+
+const NO_ROOT = '<root span not yet received>';
+const MOST_SERVICES = 3;
+
+export function newestFirst(traces: FoundTrace[]): FoundTrace[] {
+  return [...traces].sort((a, b) => (BigInt(a.startTimeUnixNano) < BigInt(b.startTimeUnixNano) ? 1 : -1));
+}
+
+export function startMillis(trace: FoundTrace): number {
+  return Number(BigInt(trace.startTimeUnixNano) / 1_000_000n);
+}
+
+export function nanosOf(trace: FoundTrace): number {
+  return Number(trace.durationNanos ?? 1e6 * (trace.durationMs ?? 0));
+}
+
+export function hasErrors(trace: FoundTrace): boolean {
+  return Object.values(trace.serviceStats ?? {}).some(({ errorCount }) => errorCount);
+}
+
+/**
+ * Whether a query asks only for failed spans. The cause is more informative than some of these, and the trace view
+ * marks them anyway.
+ */
+function onlyFailed(query: string): boolean {
+  return stagesOf(query).columns.length === 0 && filterOf(query)?.map(conditionText).join() === conditionText(FAILED);
+}
+
+/** A link to a trace that highlights the search's matches in it. */
+export function traceLink(trace: FoundTrace, view: View, span?: string): string {
+  const query = view.q ?? '';
+  const filter = filterOf(query)?.length && !onlyFailed(query) ? stagesOf(query).spans : undefined;
+  return linkTo({ ...view, p: 'trace', id: trace.traceID, find: filter, span });
+}
+
+interface Props {
+  traces: FoundTrace[];
+  view: View;
+  /** Ids of traces to be compared. */
+  chosen?: string[];
+  /** If absent, traces cannot be selected. */
+  onChoose?(ids: string[]): void;
+  /** Called with the URL of a link before it is followed. */
+  onOpen?(link: string): void;
+}
+
+/** The list of results. */
+export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) {
+  const choose = (id: string) =>
+    onChoose?.(chosen.includes(id) ? chosen.filter((one) => one !== id) : [...chosen, id].slice(-2));
+  const longest = traces.reduce((most, trace) => Math.max(most, nanosOf(trace)), 1);
+  const query = view.q ?? '';
+  const { columns } = stagesOf(query);
+  return (
+    <div class={onChoose ? 'results' : 'results fixed'}>
+      <div class="headings" aria-hidden="true">
+        <span>Start</span>
+        <span>Trace</span>
+        <span>Duration</span>
+        <span class="many">Spans</span>
+        <span class="services">Services</span>
+      </div>
+      {columns.length > 0 && <ColumnNames columns={columns} />}
+      <ol
+        class="found"
+        style={{ '--columns': String(columns.length) }}
+        onKeyDown={moveFocus}
+        onClick={({ target }) => onOpen?.((target as Element).closest('a')?.getAttribute('href') ?? '')}
+      >
+        {traces.map((trace) => (
+          <li key={trace.traceID}>
+            {onChoose && (
+              <label class="choose" title="Compare">
+                <input
+                  type="checkbox"
+                  aria-label={`Compare ${visible(trace.rootTraceName ?? '')} of ${time(startMillis(trace), true)}`}
+                  checked={chosen.includes(trace.traceID)}
+                  onChange={() => choose(trace.traceID)}
+                />
+              </label>
+            )}
+            <Row trace={trace} longest={longest} view={view} />
+            {trace.cause && (
+              <a class="cause" href={traceLink(trace, view, trace.cause.spanID)}>
+                <Failure cause={trace.cause} />
+              </a>
+            )}
+            {!wantsTraces(query) && !(trace.cause && onlyFailed(query)) && <Matches trace={trace} view={view} />}
+          </li>
+        ))}
+      </ol>
+    </div>
+  );
+}
+
+/** The arrow keys go from one result to the next. */
+function moveFocus(event: TargetedKeyboardEvent<HTMLElement>): void {
+  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+  const links = [...event.currentTarget.querySelectorAll('a')];
+  const at = links.findIndex((link) => link === document.activeElement);
+  if (step && at >= 0) {
+    event.preventDefault();
+    links[at + step]?.focus();
+  }
+}
+
+function Row({ trace, longest, view }: { trace: FoundTrace; longest: number; view: View }) {
+  const stats = Object.entries(trace.serviceStats ?? {}).sort(
+    ([, a], [, b]) => (b.spanCount ?? 0) - (a.spanCount ?? 0),
+  );
+  const spans = stats.reduce((sum, [, { spanCount = 0 }]) => sum + spanCount, 0);
+  const errors = stats.reduce((sum, [, { errorCount = 0 }]) => sum + errorCount, 0);
+  const rootless = trace.rootServiceName === NO_ROOT;
+  const first = (rootless ? stats[0]?.[0] : trace.rootServiceName) ?? '';
+  const others = stats.map(([name]) => name).filter((name) => name !== first);
+  return (
+    <a href={traceLink(trace, view)}>
+      <time>{time(startMillis(trace), true)}</time>
+      <span class="what">
+        <Service name={first || 'unnamed'} />{' '}
+        {rootless ? <em>the root span has not arrived</em> : <b>{visible(trace.rootTraceName ?? '')}</b>}
+        {errors > 0 && <span class="badge">{count(errors, 'error')}</span>}
+      </span>
+      <span class="long">
+        <i style={{ width: `${Math.max(1, (100 * nanosOf(trace)) / longest)}%` }} />
+        <span>{duration(nanosOf(trace))}</span>
+      </span>
+      <span class="many">
+        {spans.toLocaleString('en')}
+        <span class="unseen"> spans</span>
+      </span>
+      <span class="services" title={visible([first, ...others].join(', '))}>
+        {others.slice(0, MOST_SERVICES).map((name) => (
+          <Service name={name || 'unnamed'} />
+        ))}
+        {others.length > MOST_SERVICES && <span>{`+${others.length - MOST_SERVICES}`}</span>}
+      </span>
+    </a>
+  );
+}
+
+/**
+ * The matching spans, with the values of the columns and of the fields that the query compares. Without columns, one
+ * span represents all.
+ */
+function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
+  const columns = stagesOf(view.q ?? '').columns.map(keyOf);
+  // Values that the query itself fixes are not shown.
+  const equal = (filterOf(view.q ?? '') ?? [])
+    .filter(({ operator }) => operator === '=')
+    .map(({ field }) => keyOf(field));
+  const known = ['name', 'service.name', 'status', 'nestedSetParent', ...columns, ...equal];
+  return (trace.spanSets ?? []).map(({ spans = [], matched = 0, attributes = [] }) => (
+    <ul class="matches">
+      {attributes.length > 0 && (
+        <li class="rest">
+          {attributes
+            .map(({ key, value }) => visible(`${key.replace(/^by\((.*)\)$/, '$1')} = ${textOf(value)}`))
+            .join(', ')}
+        </li>
+      )}
+      {(columns.length > 0 ? spans : spans.slice(0, 1)).map((span, i, shown) => (
+        <li key={span.spanID}>
+          <a
+            href={traceLink(trace, view, span.spanID)}
+            class={textAt(span.attributes, 'status') === 'error' ? 'wrong' : undefined}
+          >
+            <span class="what">
+              <Service name={textAt(span.attributes, 'service.name') || 'unnamed'} />
+              <span>{visible(span.name ?? span.spanID)}</span>
+              <span class="took">{duration(Number(span.durationNanos ?? 0))}</span>
+              {i === shown.length - 1 && matched > shown.length && (
+                <span class="took more">{`and ${(matched - shown.length).toLocaleString('en')} more`}</span>
+              )}
+              {(span.attributes ?? [])
+                .filter(({ key }) => !known.includes(key))
+                .map(({ key, value }) => (
+                  <code>{visible(`${key}=${shortened(textOf(value).replace(/\s+/g, ' '), 80)}`)}</code>
+                ))}
+            </span>
+            {columns.map((column) => (
+              <span class="value" data-name={column}>
+                {visible(textAt(span.attributes, column) ?? '')}
+              </span>
+            ))}
+          </a>
+        </li>
+      ))}
+    </ul>
+  ));
+}

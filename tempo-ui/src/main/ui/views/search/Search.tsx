@@ -1,0 +1,116 @@
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+
+import { limitOfWords } from '../../api/words';
+import { Copy } from '../../parts/Parts';
+import { QueryBar } from '../../query/QueryBar';
+import { calculates, measures } from '../../query/stages';
+import { useAnswer } from '../../state/answer';
+import type { Range } from '../../state/range';
+import { change, linkTo, useView, type View } from '../../state/url';
+import { AddColumn } from './Columns';
+import { leaveResults, takeResults } from './lastResults';
+import { NoResults } from './NoResults';
+import { Overview } from './Overview';
+import { QueryChart } from './QueryChart';
+import { Results, newestFirst } from './Results';
+import { Summary } from './Summary';
+import { useSearch } from './useSearch';
+
+const LIMIT = 50;
+
+export function Search() {
+  const view = useView();
+  const query = view.q ?? '';
+  const limit = Number(view.limit) || LIMIT;
+  const [runs, setRuns] = useState(0);
+  const [chosen, setChosen] = useState<string[]>([]);
+  const [restored] = useState(takeResults);
+  const [state, cancel] = useSearch(view, limit, runs, restored?.state);
+  const { answer, range, running, failure } = state;
+  const answered = { ...view, q: state.query };
+  const { value: warning } = useAnswer(() => limitOfWords(state.query ?? '', range), [range]);
+  useLayoutEffect(() => {
+    if (restored) {
+      document.querySelector('main')!.scrollTop = restored.scrollTop;
+      [...document.querySelectorAll<HTMLElement>('.found a')]
+        .find((link) => link.getAttribute('href') === restored.link)
+        ?.focus({ preventScroll: true });
+    }
+  }, []);
+  const leave = (link: string) =>
+    leaveResults({
+      address: location.search,
+      state: { ...state, running: false },
+      scrollTop: document.querySelector('main')!.scrollTop,
+      link,
+    });
+  useEffect(() => {
+    document.title = query ? `${query} – tempo` : 'tempo';
+  }, [query]);
+
+  const traces = view.order === 'longest' ? (answer.traces ?? []) : newestFirst(answer.traces ?? []);
+  const more = traces.length >= limit;
+  const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
+  const nothing = traces.length === 0 && !running && failure === undefined && !calculates(query);
+  return (
+    <>
+      <QueryBar view={view} action="Search" failure={failure} onAgain={() => setRuns((n) => n + 1)} />
+      <div class={running ? 'progress running' : 'progress'} aria-hidden="true">
+        <i style={{ width: `${totalJobs > 0 ? Math.max(4, (100 * completedJobs) / totalJobs) : 30}%` }} />
+      </div>
+      {warning && <p class="note">{warning}</p>}
+      {measures(query) && <QueryChart query={query} range={range} />}
+      {traces.length > 0 && (
+        <>
+          <Overview traces={traces} more={more} range={range} view={answered} />
+          <div class="summary">
+            <Summary traces={traces} more={more} range={range} view={answered} />
+            {running && (
+              <>
+                <span>{`searching, ${completedJobs} of ${totalJobs} parts done`}</span>
+                <button type="button" class="quiet" onClick={cancel}>
+                  Cancel
+                </button>
+              </>
+            )}
+            {chosen.length > 0 && (
+              <a
+                class="button"
+                href={linkTo({ ...view, p: 'compare', a: chosen.length > 1 ? chosen[0] : undefined, b: chosen.at(-1) })}
+              >
+                {chosen.length > 1 ? 'Compare both' : 'Compare with a typical one'}
+              </a>
+            )}
+            <AddColumn view={view} />
+            <Copy text={() => fixedAddress(view, range)} label="Copy a link to these results, with fixed times">
+              Copy link
+            </Copy>
+            <label>
+              <span class="unseen">Order</span>
+              <select value={view.order ?? ''} onChange={(event) => change({ order: event.currentTarget.value })}>
+                <option value="">Newest first</option>
+                <option value="longest">Longest first</option>
+              </select>
+            </label>
+          </div>
+          <Results traces={traces} view={answered} chosen={chosen} onChoose={setChosen} onOpen={leave} />
+          {more && !running && (
+            <p class="more">
+              <a class="button" href={linkTo({ ...view, limit: String(limit * 4) })}>
+                Show more
+              </a>
+            </p>
+          )}
+        </>
+      )}
+      {nothing && <NoResults view={view} range={range} onSpans={() => setRuns((n) => n + 1)} />}
+    </>
+  );
+}
+
+function fixedAddress(view: View, range: Range): string {
+  return new URL(
+    linkTo({ ...view, since: undefined, start: String(range.start), end: String(range.end) }),
+    location.href,
+  ).href;
+}

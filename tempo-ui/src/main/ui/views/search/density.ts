@@ -1,0 +1,88 @@
+import { labelOf, occupied, seriesOf, stepOf, type Series } from '../../api/metrics';
+import type { Range } from '../../state/range';
+
+/** Span counts by start time and duration. */
+export interface Density {
+  /** The edges of columns in unix milliseconds, ascending. */
+  times: number[];
+  /** The edges of rows in nanoseconds, ascending: powers of two. */
+  durations: number[];
+  cells: Cell[];
+}
+
+export interface Cell {
+  column: number;
+  row: number;
+  spans: number;
+  failed: number;
+}
+
+const FEWEST_ROWS = 6;
+
+/**
+ * Counts spans by time and duration. Where they are in a small part of the time, it counts that part.
+ *
+ * @param queries select all spans, and those of them that count as failed
+ * @param measure `duration`, or `trace:duration`
+ */
+export async function densityOf(
+  queries: { all: string; failed: string },
+  measure: string,
+  range: Range,
+  signal: AbortSignal,
+): Promise<Density | undefined> {
+  const step = stepOf(range);
+  const histogram = async (spans: string) =>
+    (await seriesOf(`${spans} | histogram_over_time(${measure}) with (exemplars=false, sample=true)`, range, signal))
+      .series ?? [];
+  const all = await histogram(queries.all);
+  const part = occupied(all, range);
+  if (part && step > 1 && 4 * (part.end - part.start) < range.end - range.start) {
+    return densityOf(queries, measure, part, signal);
+  }
+  return part && cellsOf(all, queries.failed === queries.all ? all : await histogram(queries.failed), range, step);
+}
+
+/** Puts the series of two histograms into cells. */
+export function cellsOf(all: Series[], failed: Series[], range: Range, step: number): Density {
+  const times = [range.start * 1000];
+  for (let at = (Math.floor(range.start / step) + 1) * step; at < range.end; at += step) {
+    times.push(at * 1000);
+  }
+  times.push(range.end * 1000);
+  const found = new Map<string, { time: number; power: number; spans: number; failed: number }>();
+  const add = (histogram: Series[], counted: 'spans' | 'failed') => {
+    for (const series of histogram) {
+      const power = Math.round(Math.log2(Number(labelOf(series, '__bucket')) * 1e9));
+      for (const { timestampMs, value } of series.samples ?? []) {
+        if (Number(value) > 0 && Number.isFinite(power)) {
+          const key = `${timestampMs} ${power}`;
+          const cell = found.get(key) ?? { time: Number(timestampMs), power, spans: 0, failed: 0 };
+          cell[counted] += Math.round(Number(value));
+          // Spans may arrive between the two queries.
+          cell.spans = Math.max(cell.spans, cell.failed);
+          found.set(key, cell);
+        }
+      }
+    }
+  };
+  add(all, 'spans');
+  add(failed, 'failed');
+  const powers = [...found.values()].map(({ power }) => power);
+  const durations = powers.length > 0 ? rowsFor(Math.min(...powers) - 1, Math.max(...powers)) : [];
+  return {
+    times,
+    durations,
+    // The time of a sample is the end of its step.
+    cells: [...found.values()].flatMap(({ time, power, spans, failed }) => {
+      const column = times.findIndex((edge) => edge >= time) - 1;
+      return column >= 0 ? [{ column, row: durations.indexOf(2 ** power) - 1, spans, failed }] : [];
+    }),
+  };
+}
+
+/** Row edges from one power of two to another, extended on both sides if there are few. */
+export function rowsFor(least: number, most: number): number[] {
+  const lowest = least - Math.max(0, Math.ceil((FEWEST_ROWS - (most - least)) / 2));
+  return Array.from({ length: Math.max(FEWEST_ROWS, most - lowest) + 1 }, (_, i) => 2 ** (lowest + i));
+}

@@ -1,0 +1,124 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+
+import { search, tracesOf, type FoundTrace, type SearchAnswer, type SearchRequest } from '../../api/search';
+import { calculates, stagesOf, written } from '../../query/stages';
+import { rangeOf, type Range } from '../../state/range';
+import { rememberQuery } from '../../state/recent';
+import { useRetries } from '../../state/retry';
+import type { View } from '../../state/url';
+import { nanosOf, startMillis } from './Results';
+
+/** The fields that results show of each span. */
+const KNOWN = ['name', 'resource.service.name', 'status'];
+/** SDKs export every five seconds, so a trace that ended less than this long ago may still be incomplete. */
+const YOUNG_MILLIS = 30_000;
+const AGAIN_MILLIS = [3000, 4000, 8000, 15_000];
+
+/** The results of a search so far. */
+export interface SearchState {
+  answer: SearchAnswer;
+  /** The query and range of the results. The old results stay until the next ones arrive. */
+  query: string | undefined;
+  range: Range;
+  running: boolean;
+  failure?: unknown;
+}
+
+/**
+ * The query for a list of results. If a hint is repeated, the first applies, so the user's own hints take precedence.
+ */
+export function withKnown(query: string, longest = false): string {
+  const stages = stagesOf(query);
+  const hints = [
+    /^with\s*\(([^]*)\)$/.exec(stages.hints)?.[1]?.trim(),
+    longest && 'order="duration"',
+    'details=true',
+  ].filter(Boolean);
+  const isMalformed = stages.hints !== '' && !stages.hints.endsWith(')');
+  return written({
+    ...stages,
+    columns: [...stages.columns, ...KNOWN],
+    measure: '',
+    hints: isMalformed ? stages.hints : `with (${hints.join(', ')})`,
+  });
+}
+
+/**
+ * Runs the view's query, and again whenever one of the parts changes.
+ *
+ * @param restored is shown in place of the first run
+ */
+export function useSearch(view: View, limit: number, run: number, restored?: SearchState): [SearchState, () => void] {
+  const [state, setState] = useState<SearchState>(
+    restored ?? { answer: {}, query: view.q, range: rangeOf(view), running: true },
+  );
+  const control = useRef(new AbortController());
+  const skip = useRef(restored !== undefined);
+  const retries = useRetries(state.failure);
+  useEffect(() => {
+    if (skip.current) {
+      skip.current = false;
+      return undefined;
+    }
+    const own = new AbortController();
+    control.current = own;
+    const [query, range] = [view.q, rangeOf(view)];
+    if (calculates(view.q ?? '')) {
+      setState({ answer: {}, query, range, running: false });
+      return undefined;
+    }
+    const request = { query: withKnown(view.q ?? '', view.order === 'longest'), range, limit };
+    setState((old) => ({ ...old, running: true, failure: undefined }));
+    void (async () => {
+      try {
+        let last: SearchAnswer = {};
+        for await (const answer of search(request, own.signal)) {
+          last = answer;
+          setState({ answer, query, range, running: true });
+        }
+        setState({ answer: last, query, range, running: false });
+        if (view.q && last.traces?.length) {
+          rememberQuery(view.q);
+        }
+        // The results stay as they are if this fails.
+        complete(request, last.traces ?? [], own.signal, (traces) =>
+          setState({ answer: { ...last, traces }, query, range, running: false }),
+        ).catch(() => {});
+      } catch (failure) {
+        if (!own.signal.aborted) {
+          setState({ answer: {}, query, range, running: false, failure });
+        }
+      }
+    })();
+    return () => own.abort();
+  }, [view.q, view.since, view.start, view.end, view.order, view.tenant, limit, run, retries]);
+  const cancel = () => {
+    control.current.abort();
+    setState((old) => ({ ...old, running: false }));
+  };
+  return [state, cancel];
+}
+
+/** Refetches recent traces, and updates their rows. No row is added or removed. */
+async function complete(
+  request: SearchRequest,
+  found: FoundTrace[],
+  signal: AbortSignal,
+  onChange: (traces: FoundTrace[]) => void,
+): Promise<void> {
+  const young = found.filter((trace) => startMillis(trace) + nanosOf(trace) / 1e6 > Date.now() - YOUNG_MILLIS);
+  const start = Math.floor(young.reduce((first, trace) => Math.min(first, startMillis(trace)), Infinity) / 1000);
+  const range = {
+    start: Math.max(request.range.start, Math.min(start, request.range.end - 1)),
+    end: request.range.end,
+  };
+  let traces = found;
+  for (const millis of young.length > 0 ? AGAIN_MILLIS : []) {
+    await new Promise((resolve) => setTimeout(resolve, millis));
+    const latest = new Map(
+      (await tracesOf({ ...request, range, limit: 2 * request.limit }, signal)).map((trace) => [trace.traceID, trace]),
+    );
+    traces = traces.map((trace) => latest.get(trace.traceID) ?? trace);
+    onChange(traces);
+  }
+}

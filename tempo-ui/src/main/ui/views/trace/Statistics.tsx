@@ -1,0 +1,90 @@
+import { visible } from '../../api/values';
+import { hue, hueAt } from '../../parts/colour';
+import { count, duration } from '../../parts/format';
+import { Problem } from '../../parts/Parts';
+import { useAnswer } from '../../state/answer';
+import { change, linkTo, useView } from '../../state/url';
+import type { OpenTrace } from '../../trace/openTrace';
+import { BY, type Group } from '../../trace/statistics';
+
+const SHOWN = 300;
+
+/** The time of a trace, broken down by service or any other field. */
+export function Statistics({ open }: { open: OpenTrace }) {
+  const view = useView();
+  const by = view.by ?? 'service';
+  const { value: found, failure } = useAnswer((signal) => open.groups(by, signal), [open, by]);
+  const { value: names = [] } = useAnswer(() => open.attributes(), [open]);
+  if (failure !== undefined) {
+    return <Problem failure={failure} />;
+  }
+  if (!found) {
+    return <p class="loading">…</p>;
+  }
+  const shareOf = ({ self, total }: Group) => self ?? total;
+  const most = found.reduce((largest, group) => Math.max(largest, shareOf(group)), 1);
+  // Spans can outlast the root, so the path may be shorter than the trace.
+  const path = found.reduce((sum, group) => sum + (group.path ?? 0), 0);
+  return (
+    <div class="statistics">
+      <label>
+        Group by{' '}
+        <select value={by} onChange={(event) => change({ by: event.currentTarget.value })}>
+          {Object.entries(BY).map(([value, label]) => (
+            <option value={value}>{label}</option>
+          ))}
+          <optgroup label="Attributes">
+            {names.map((name) => (
+              <option value={name}>{visible(name)}</option>
+            ))}
+            {!(by in BY) && !names.includes(by) && <option value={by}>{visible(by)}</option>}
+          </optgroup>
+        </select>
+      </label>
+      <table>
+        <thead>
+          <tr>
+            <th scope="col">{BY[by as keyof typeof BY] ?? by}</th>
+            <th scope="col">Spans</th>
+            <th scope="col">Errors</th>
+            <th scope="col">Total</th>
+            <th scope="col">Self time</th>
+            <th scope="col" title="What the trace waited for">
+              Critical path
+            </th>
+            <th scope="col" class="share" aria-hidden="true">
+              {found[0]?.self === undefined ? 'Total' : 'Self time'}
+            </th>
+          </tr>
+        </thead>
+        <tbody>
+          {found.slice(0, SHOWN).map((group) => (
+            <tr>
+              <th scope="row">
+                {group.filter ? (
+                  <a href={linkTo({ ...view, tab: undefined, find: group.filter })}>{visible(group.name)}</a>
+                ) : (
+                  visible(group.name)
+                )}
+              </th>
+              <td>{group.spans.toLocaleString('en')}</td>
+              <td class={group.errors > 0 ? 'wrong' : ''}>{group.errors}</td>
+              <td>{duration(group.total)}</td>
+              <td>{group.self === undefined ? '–' : duration(group.self)}</td>
+              <td>{group.path === undefined ? '–' : `${Math.round((100 * group.path) / Math.max(1, path))}%`}</td>
+              <td class="share" aria-hidden="true">
+                <i
+                  style={{
+                    width: `${(100 * shareOf(group)) / most}%`,
+                    ...(by === 'service' ? hue(group.name) : hueAt(0)),
+                  }}
+                />
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {found.length > SHOWN && <p class="hint">{`and ${count(found.length - SHOWN, 'other value')} with less time`}</p>}
+    </div>
+  );
+}

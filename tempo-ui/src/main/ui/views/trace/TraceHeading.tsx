@@ -1,0 +1,138 @@
+import { useMemo, useState } from 'preact/hooks';
+
+import { visible } from '../../api/values';
+import { count, spanDuration, spanTime } from '../../parts/format';
+import { Copy, Problem, Service } from '../../parts/Parts';
+import { linkTo, show, useView } from '../../state/url';
+import type { ModelCalls } from '../../trace/annotations';
+import { downloadTrace } from '../../trace/download';
+import { ABSENT, nameOf, serviceOf, type Trace } from '../../trace/model';
+import type { OpenTrace } from '../../trace/openTrace';
+import { returnToResults } from '../search/lastResults';
+
+interface Props {
+  open: OpenTrace;
+  errors: number;
+  /** How many spans have arrived since the trace was opened. */
+  added: number;
+  genAi: ModelCalls | undefined;
+  onError(): void;
+}
+
+/** The summary of a trace, and the actions on the whole trace. */
+export function TraceHeading({ open, errors, added, genAi, onError }: Props) {
+  const view = useView();
+  const { trace } = open;
+  const first = firstReceived(trace);
+  const results = {
+    q: view.q,
+    since: view.since,
+    start: view.start,
+    end: view.end,
+    order: view.order,
+    limit: view.limit,
+  };
+  const services = useMemo(() => servicesIn(trace), [trace]);
+  return (
+    <section class="heading">
+      <a class="back" href={linkTo(results)} onClick={returnToResults}>
+        ← Results
+      </a>
+      <h1>
+        <Service name={serviceOf(trace, first)} /> {visible(nameOf(trace, first))}
+      </h1>
+      <p class="facts">
+        <b>{spanDuration(trace.duration)}</b>
+        <span>{spanTime(trace.start)}</span>
+        <span>{count(trace.count - trace.absent, 'span')}</span>
+        <span>{count(services, 'service')}</span>
+        {errors > 0 && (
+          <button type="button" class="badge" title="Go to the cause, then to the next error (e)" onClick={onError}>
+            {count(errors, 'error')}
+          </button>
+        )}
+        {genAi && genAi.calls + genAi.tools > 0 && (
+          <span title={visible(genAi.models.join(', '))}>
+            {`${count(genAi.calls, 'model call')}${genAi.tools > 0 ? `, ${count(genAi.tools, 'tool call')}` : ''}: ${genAi.input.toLocaleString('en')} tokens in, ${genAi.output.toLocaleString('en')} out`}
+          </span>
+        )}
+        <span class="added" role="status">
+          {added > 0 && count(added, 'new span')}
+        </span>
+      </p>
+      <div class="actions">
+        {open.inFile.length > 1 && (
+          <select
+            aria-label="Trace in the file"
+            value={open.id}
+            onChange={(event) => show({ p: 'trace', file: view.file, id: event.currentTarget.value })}
+          >
+            {open.inFile.map((id, i) => (
+              <option value={id}>{`Trace ${i + 1} of ${open.inFile.length}`}</option>
+            ))}
+          </select>
+        )}
+        <span class="id">
+          <Copy text={open.id} label="Copy the trace id">
+            {visible(open.id)}
+          </Copy>
+        </span>
+        {!open.isFile && (
+          <Copy text={() => location.href} label="Copy a link to this view of the trace">
+            Copy link
+          </Copy>
+        )}
+        {!open.isFile && (
+          <a
+            class="quiet"
+            href={linkTo({ p: 'compare', b: open.id })}
+            title="Compare with a typical trace that begins with the same operation"
+          >
+            Compare
+          </a>
+        )}
+        {!open.isFile && <Download id={open.id} />}
+      </div>
+    </section>
+  );
+}
+
+/** The position of the first span that has been received: the root, if it has been. */
+export function firstReceived(trace: Trace): number {
+  const root = trace.status.findIndex((status, place) => status !== ABSENT && trace.parent[place]! < 0);
+  return root >= 0 ? root : Math.min(1, trace.count - 1);
+}
+
+/** How many services have spans in a trace. */
+function servicesIn({ count, service, status, texts }: Trace): number {
+  const seen = new Uint8Array(texts.length);
+  for (let place = 0; place < count; place++) {
+    if (status[place] !== ABSENT) {
+      seen[service[place]!] = 1;
+    }
+  }
+  return seen.reduce((sum, one) => sum + one, 0);
+}
+
+function Download({ id }: { id: string }) {
+  const [failure, setFailure] = useState<unknown>();
+  const save = (format: 'json' | 'protobuf') => (event: Event) => {
+    (event.currentTarget as HTMLElement).closest('details')!.open = false;
+    setFailure(undefined);
+    downloadTrace(id, format).catch(setFailure);
+  };
+  return (
+    <details class="menu">
+      <summary class="quiet">Download</summary>
+      <div>
+        <button type="button" onClick={save('json')}>
+          OTLP as JSON
+        </button>
+        <button type="button" onClick={save('protobuf')}>
+          OTLP as protobuf
+        </button>
+      </div>
+      {failure !== undefined && <Problem failure={failure} />}
+    </details>
+  );
+}

@@ -1,0 +1,289 @@
+import { useEffect, useMemo, useRef } from 'preact/hooks';
+
+import { ApiError } from '../../api/client';
+import { visible } from '../../api/values';
+import { Failure } from '../../parts/Failure';
+import { count, signed } from '../../parts/format';
+import { Problem } from '../../parts/Parts';
+import { useAnswer } from '../../state/answer';
+import { currentSettings } from '../../state/settings';
+import { change, currentView, linkTo, useView } from '../../state/url';
+import { causeIn, failureIn } from '../../trace/cause';
+import { receivedIn, useCompleted } from '../../trace/completing';
+import { openedFile } from '../../trace/file';
+import { ABSENT, errorsIn, idOf, nameOf, placeOf, serviceOf } from '../../trace/model';
+import { OpenTrace } from '../../trace/openTrace';
+import { foldingOf, foldingText, revealing, rowsOf, turned, type Folding } from '../../trace/rows';
+import { DetailsOfSpan } from './Details';
+import { Events } from './Events';
+import { FindInTrace, useFound } from './FindInTrace';
+import { FlameGraph } from './FlameGraph';
+import { Minimap } from './Minimap';
+import type { Window } from './SpanTree';
+import { Statistics } from './Statistics';
+import { firstReceived, TraceHeading } from './TraceHeading';
+import { Waterfall } from './Waterfall';
+
+export function TraceView() {
+  const { id, tenant, file, clocks } = useView();
+  const opened = file === undefined ? undefined : openedFile();
+  const { value: first, failure } = useAnswer(
+    async (signal) => {
+      if (file === undefined) {
+        return OpenTrace.read(id ?? '', signal);
+      }
+      if (!opened) {
+        throw new ApiError(
+          0,
+          `${file} is no longer open: files are not stored, and are forgotten with the page. Drop it here again.`,
+        );
+      }
+      return OpenTrace.ofFile(opened, id, signal);
+    },
+    [id, tenant, opened],
+  );
+  const read = useCompleted(first);
+  const { value: open = read } = useAnswer(async () => (clocks === 'aligned' ? read?.aligned() : read), [read, clocks]);
+  if (failure !== undefined) {
+    return <Problem failure={failure} />;
+  }
+  if (!open) {
+    return (
+      <p class="loading" role="status">
+        Reading the trace …
+      </p>
+    );
+  }
+  return open.trace.count === 0 ? (
+    <div class="nothing">
+      <h1>There is no such trace</h1>
+      <p>
+        No span with the trace id <code>{visible(id ?? '')}</code> has arrived, or its data is no longer kept. If it
+        arrives in the next two minutes, it appears here.
+      </p>
+      <a class="button" href={linkTo({})}>
+        Show the newest traces
+      </a>
+    </div>
+  ) : (
+    <Loaded open={open} added={first ? receivedIn(open.trace) - receivedIn(first.trace) : 0} />
+  );
+}
+
+const NONE = new Int32Array();
+const TABS = { waterfall: 'Waterfall', flame: 'Flame graph', statistics: 'Statistics', events: 'Events' };
+
+function Loaded({ open, added }: { open: OpenTrace; added: number }) {
+  const view = useView();
+  const { trace } = open;
+  const { places, failure } = useFound(open, view.find ?? '');
+  const matches = places ?? NONE;
+  const selected = useMemo(() => placeOf(trace, view.span), [trace, view.span]);
+  const folding = useMemo(() => revealing(trace, foldingOf(trace, view.fold), selected), [trace, view.fold, selected]);
+  const only = view.only === '1' && matches.length > 0;
+  const rows = useMemo(
+    () => rowsOf(trace, folding, only ? matches : undefined, selected),
+    [trace, folding, only, matches],
+  );
+  const window = useMemo(() => windowOf(view.zoom, trace.duration), [trace, view.zoom]);
+  const errors = useMemo(() => errorsIn(trace), [trace]);
+  const cause = useMemo(() => causeIn(trace, errors), [trace]);
+  // The rows do not wait for the annotations, and render without them if they cannot be read.
+  const { value: annotated } = useAnswer(async () => ({ trace, annotations: await open.annotations() }), [open]);
+  const annotations = annotated?.trace === trace ? annotated.annotations : undefined;
+  const inView = useRef<HTMLElement>(null);
+
+  const select = (place: number) =>
+    change(place < 0 ? { span: undefined } : { span: idOf(trace, place), tab: undefined }, true);
+  const step = (among: Int32Array, forward: boolean) => {
+    // Read from the URL, not from the last render: key presses can be faster than rendering.
+    const now = placeOf(trace, currentView().span);
+    const next = forward ? (among.find((i) => i > now) ?? among[0]) : (among.findLast((i) => i < now) ?? among.at(-1));
+    if (next !== undefined) {
+      select(next);
+    }
+  };
+  const toError = () =>
+    errors.includes(placeOf(trace, currentView().span)) ? step(errors, true) : cause >= 0 && select(cause);
+  const turn = (row: number) => {
+    const hides = row >= 0 && selected > row && selected <= row + trace.below[row]!;
+    change({ fold: foldingText(trace, turned(folding, row)), ...(hides && { span: undefined }) }, true);
+  };
+  useEffect(() => {
+    const first = firstReceived(trace);
+    document.title = `${serviceOf(trace, first)} ${nameOf(trace, first)} – tempo`;
+  }, [trace]);
+  useEffect(() => {
+    const actions: Record<string, () => void> = {
+      n: () => step(matches, true),
+      p: () => step(matches, false),
+      e: toError,
+      Escape: () => select(-1),
+    };
+    const pressed = (event: KeyboardEvent) => {
+      const typing = event.target instanceof Element && event.target.closest('input, textarea, select, dialog');
+      const off = event.key.length === 1 && currentSettings().letters === 'off';
+      if (!typing && !off && !event.ctrlKey && !event.metaKey && !event.altKey) {
+        actions[event.key]?.();
+      }
+    };
+    addEventListener('keydown', pressed);
+    return () => removeEventListener('keydown', pressed);
+  });
+
+  const tab = view.tab ?? 'waterfall';
+  const path = view.path !== 'no';
+  return (
+    <>
+      <TraceHeading open={open} errors={errors.length} added={added} genAi={annotations?.genAi} onError={toError} />
+      {cause >= 0 && <CauseOfTrace key={idOf(trace, cause)} open={open} place={cause} onClick={() => select(cause)} />}
+      {notesOn(open).map((text) => (
+        <p class="note">{text}</p>
+      ))}
+      <div class="tools">
+        <div class="tabs" role="tablist">
+          {Object.entries(TABS).map(([name, title]) => (
+            <button
+              type="button"
+              role="tab"
+              aria-selected={tab === name}
+              onClick={() => change({ tab: name === 'waterfall' ? undefined : name })}
+            >
+              {title}
+            </button>
+          ))}
+        </div>
+        {tab === 'waterfall' && (
+          <FindInTrace places={places} selected={selected} onStep={(forward) => step(matches, forward)} />
+        )}
+      </div>
+      {failure !== undefined && <Problem failure={failure} />}
+      {tab === 'statistics' ? (
+        <Statistics open={open} />
+      ) : tab === 'flame' ? (
+        <FlameGraph open={open} />
+      ) : tab === 'events' ? (
+        <Events open={open} />
+      ) : (
+        <div class={selected >= 0 ? 'trace with-details' : 'trace'}>
+          <div class="spans">
+            <Minimap trace={trace} errors={errors} window={window} inView={inView}>
+              <Choices folding={folding} path={path} clocks={trace.misfits || open.moves.length > 0} />
+            </Minimap>
+            <Waterfall
+              trace={trace}
+              rows={rows}
+              folding={folding}
+              window={window}
+              selected={selected}
+              matches={matches}
+              errors={errors}
+              annotations={annotations}
+              path={path}
+              inView={inView}
+              onSelect={select}
+              onTurn={turn}
+            />
+          </div>
+          {selected >= 0 && <DetailsOfSpan key={view.span} open={open} place={selected} onClose={() => select(-1)} />}
+        </div>
+      )}
+    </>
+  );
+}
+
+/** The deepest failed span with its message. */
+function CauseOfTrace({ open, place, onClick }: { open: OpenTrace; place: number; onClick(): void }) {
+  const { trace } = open;
+  const { value: details } = useAnswer((signal) => open.details(place, signal), [open, place]);
+  return (
+    <button type="button" class="cause" onClick={onClick}>
+      <Failure
+        cause={{
+          spanID: idOf(trace, place),
+          serviceName: serviceOf(trace, place),
+          name: nameOf(trace, place),
+          ...(details ? failureIn(details) : { message: '' }),
+        }}
+      />
+      <kbd title="The key that goes there">e</kbd>
+    </button>
+  );
+}
+
+const LEVELS = [1, 2, 3, 4, 5];
+
+/** The part of the trace that the waterfall shows. */
+function Choices({ folding, path, clocks }: { folding: Folding; path: boolean; clocks: boolean }) {
+  const view = useView();
+  return (
+    <div class="choices">
+      <select
+        aria-label="Spans to show"
+        value={folding.path ? 'path' : String(folding.levels || '')}
+        onChange={(event) => change({ fold: event.currentTarget.value }, true)}
+      >
+        <option value="">All levels</option>
+        {LEVELS.map((levels) => (
+          <option value={String(levels)}>{count(levels, 'level')}</option>
+        ))}
+        <option value="path">Critical path only</option>
+      </select>
+      <label class="check" title="Mark what the trace waited for: the line below the bars">
+        <input
+          type="checkbox"
+          checked={path}
+          onChange={(event) => change({ path: event.currentTarget.checked ? undefined : 'no' }, true)}
+        />{' '}
+        critical path
+      </label>
+      {clocks && (
+        <label
+          class="check"
+          title="Some spans lie outside of those that waited for them: move them as if all machines had the same time"
+        >
+          <input
+            type="checkbox"
+            checked={view.clocks === 'aligned'}
+            onChange={(event) => change({ clocks: event.currentTarget.checked ? 'aligned' : undefined }, true)}
+          />{' '}
+          align clocks
+        </label>
+      )}
+    </div>
+  );
+}
+
+const MOST_MOVES = 4;
+
+/** Notices about the trace: missing parts, and adjustments that were made. */
+function notesOn({ trace, moves }: OpenTrace): string[] {
+  const notes: string[] = [];
+  if (trace.partial) {
+    notes.push(visible(trace.partial));
+  }
+  if (trace.absent > 0) {
+    const root = trace.absent === 1 && trace.status[0] === ABSENT;
+    notes.push(
+      root
+        ? 'The first span has not been received.'
+        : `${trace.absent === 1 ? 'A span has' : `${count(trace.absent, 'span')} have`} not been received, but others name ${trace.absent === 1 ? 'it' : 'them'} as their parent.`,
+    );
+  }
+  if (moves.length > 0) {
+    const all = [
+      ...new Set(moves.map(({ service, by }) => `${visible(trace.texts[service] || 'unnamed')} by ${signed(by)}`)),
+    ];
+    const more = all.length > MOST_MOVES ? ` and ${count(all.length - MOST_MOVES, 'other')}` : '';
+    notes.push(`Clocks are aligned: moved ${all.slice(0, MOST_MOVES).join(', ')}${more}.`);
+  }
+  return notes;
+}
+
+/** The visible time window, written as `FROM-TO` in nanoseconds. */
+function windowOf(zoom: string | undefined, whole: number): Window {
+  const [from, to] = (zoom ?? '').split('-').map(Number);
+  return from !== undefined && to !== undefined && from >= 0 && to > from
+    ? { from, to }
+    : { from: 0, to: Math.max(1, whole) };
+}
