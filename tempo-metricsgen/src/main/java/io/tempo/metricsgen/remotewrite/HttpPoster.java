@@ -121,11 +121,12 @@ final class HttpPoster implements AutoCloseable {
         if (!serverName.isEmpty()) {
             client.endpointRemapper(this::named);
         }
-        return client.build()
-                .blocking()
-                .execute(
-                        RequestHeaders.builder(HttpMethod.POST, url.path()).add(headers).build(),
-                        HttpData.wrap(body));
+        RequestHeaders request =
+                RequestHeaders.builder(HttpMethod.POST, url.path())
+                        .authority(url.authority())
+                        .add(headers)
+                        .build();
+        return client.build().blocking().execute(request, HttpData.wrap(body));
     }
 
     /** The server under the name that its certificate must have. */

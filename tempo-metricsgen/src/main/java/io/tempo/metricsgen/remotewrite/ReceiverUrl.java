@@ -70,14 +70,18 @@ record ReceiverUrl(boolean isTls, String host, int port, String path, Optional<S
                 : parse("Location", location);
     }
 
+    /** The value of {@code Host}: without the scheme's standard port, as AWS signs it. */
+    String authority() {
+        return port == (isTls ? 443 : 80) ? hostInUrl() : hostInUrl() + ":" + port;
+    }
+
+    private String hostInUrl() {
+        return host.contains(":") ? "[" + host + "]" : host;
+    }
+
     /** The URL without a user and password. */
     @Override
     public String toString() {
-        return "%s://%s:%d%s"
-                .formatted(
-                        isTls ? "https" : "http",
-                        host.contains(":") ? "[" + host + "]" : host,
-                        port,
-                        path);
+        return "%s://%s:%d%s".formatted(isTls ? "https" : "http", hostInUrl(), port, path);
     }
 }

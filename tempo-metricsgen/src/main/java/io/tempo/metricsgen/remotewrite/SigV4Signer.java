@@ -72,7 +72,7 @@ final class SigV4Signer implements RequestAuthenticator {
                                             .build())
                             .request();
             signed.forEachHeader(headers::set);
-            // The client writes the same value.
+            // HttpPoster sends the same value: ReceiverUrl.authority.
             headers.remove(HttpHeaderNames.HOST);
         } catch (SdkException e) {
             throw new IOException("sigv4: " + e.getMessage(), e);

@@ -120,16 +120,36 @@ class ReceiverAccessTest {
         }
     }
 
-    /** The signature is computed again from what arrived, as AWS documents it. */
-    @Test
-    void signsForAws() throws Exception {
-        try (FakeReceiver receiver = new FakeReceiver()) {
+    /**
+     * The signature is computed again from what arrived, as AWS documents it. The proxy leads every
+     * address to the receiver, so that the standard ports can be tried.
+     */
+    @ParameterizedTest
+    @CsvSource({
+        "https://aps.invalid, '', aps.invalid",
+        "https://aps.invalid:443, '', aps.invalid",
+        "https://aps.invalid:8443, '', aps.invalid:8443",
+        "http://aps.invalid, '', aps.invalid",
+        "https://localhost, other.invalid, localhost"
+    })
+    void signsForAws(String url, String serverName, String host) throws Exception {
+        try (FakeReceiver receiver = new FakeReceiver(server -> server.https(0).tlsSelfSigned());
+                ServerSocket proxy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            int port =
+                    URI.create(url.startsWith("https") ? receiver.tlsUrl() : receiver.url())
+                            .getPort();
+            Thread.startVirtualThread(() -> relay(proxy, port, new CompletableFuture<>()));
             send(
                     1,
-                    "url: '%s', sigv4: {region: eu-west-1, access_key: AK, secret_key: SK}"
-                            .formatted(receiver.url()));
+                    """
+                    url: '%s/write', proxy_url: 'http://127.0.0.1:%d', \
+                    tls_config: {insecure_skip_verify: true, server_name: '%s'}, \
+                    sigv4: {region: eu-west-1, access_key: AK, secret_key: SK}\
+                    """
+                            .formatted(url, proxy.getLocalPort(), serverName));
 
             FakeReceiver.Request request = receiver.requests().getFirst();
+            assertThat(request.http().headers().authority()).isEqualTo(host);
             String time = request.header("x-amz-date");
             String scope = time.substring(0, 8) + "/eu-west-1/aps/aws4_request";
             String body = sha256(request.http().content().array());
@@ -140,7 +160,7 @@ class ReceiverAccessTest {
                             "POST",
                             "/write",
                             "",
-                            "host:" + request.http().headers().authority(),
+                            "host:" + host,
                             "x-amz-content-sha256:" + body,
                             "x-amz-date:" + time,
                             "",
