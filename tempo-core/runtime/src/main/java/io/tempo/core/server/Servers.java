@@ -41,6 +41,12 @@ public final class Servers {
     private static final int MAX_CONNECTIONS =
             Math.clamp(Runtime.getRuntime().maxMemory() >> 16, 1_000, Integer.MAX_VALUE);
 
+    /**
+     * Of all headers of a request. Grafana sends two tokens of single sign-on, which list the user's
+     * groups and may have 64 KiB each, and proxies add their cookies.
+     */
+    private static final int MAX_HEADER_BYTES = 256 << 10;
+
     private Servers() {}
 
     /**
@@ -61,6 +67,8 @@ public final class Servers {
                         // Never shown; finding the machine's name would load tables of Unicode.
                         .defaultHostname("localhost")
                         .maxNumConnections(MAX_CONNECTIONS)
+                        .http1MaxHeaderSize(MAX_HEADER_BYTES)
+                        .http2MaxHeaderListSize(MAX_HEADER_BYTES)
                         .bossGroupFactory(Servers::acceptor)
                         .gracefulShutdownTimeout(QUIET, atLeast(stopTime, QUIET))
                         .connectionDrainDuration(DRAIN)

@@ -3,6 +3,7 @@ package io.tempo.core.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.linecorp.armeria.client.BlockingWebClient;
 import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpMethod;
@@ -29,6 +30,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -102,6 +105,22 @@ class GateTest {
         }
         server = builder.decorator(CrossOrigin.forQueries(config.queryFrontend().cors())).build();
         Servers.start(server);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"h1c", "h2c"})
+    void theHeadersOfAUserInManyGroupsAreAccepted(String protocol) throws IOException {
+        startWithTokens();
+        String large = "x".repeat(64 << 10);
+        AggregatedHttpResponse answer =
+                BlockingWebClient.of(protocol + "://127.0.0.1:" + server.activeLocalPort())
+                        .prepare()
+                        .get("/" + Access.WRITE)
+                        .header("authorization", "Bearer shop")
+                        .header("x-id-token", large)
+                        .header("cookie", "_oauth2_proxy=" + large)
+                        .execute();
+        assertThat(answer.contentUtf8()).isEqualTo("shop [shop]");
     }
 
     private void startWithTokens() throws IOException {
