@@ -113,7 +113,7 @@ final class VerifyTest {
                         + " localhost}}}}} | protocols.http.endpoint | expected host:port",
                 "distributor | distributor: {receivers: {otlp: {protocols: {grpc: {tls: {cert_file:"
                         + " FOLDER/no.crt, key_file: FOLDER/no.key}}}}}} | protocols.grpc.tls |"
-                        + " no.crt does not exist",
+                        + " no.crt: there is no such file",
                 "live-store | ingest: {kafka: {address: 'h:1', topic: t, consumer_group:"
                         + " 'a<partition>'}} | ingest.kafka.consumer_group | <partition>",
                 "live-store | ingest: {kafka: {address: 'h:1', topic: t, tls_enabled: true,"

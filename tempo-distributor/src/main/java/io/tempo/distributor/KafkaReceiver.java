@@ -11,6 +11,7 @@ import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.ProtoWriter;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.tls.ClientTls;
 import io.tempo.distributor.format.OtlpAssembler;
 
 import org.apache.kafka.clients.consumer.CloseOptions;
@@ -24,10 +25,12 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 
@@ -62,10 +65,11 @@ final class KafkaReceiver implements AutoCloseable {
     /**
      * Starts to consume; does not wait for the brokers.
      *
-     * @throws IllegalArgumentException as {@link #settings}
+     * @throws IOException as {@link #settings}
      */
-    KafkaReceiver(KafkaReceiverConfig config, TenantId tenant, Inlet inlet) {
-        this.settings = settings(config);
+    KafkaReceiver(String key, KafkaReceiverConfig config, TenantId tenant, Inlet inlet)
+            throws IOException {
+        this.settings = settings(key, config);
         this.topics = config.effectiveTopics();
         this.tenant = tenant;
         this.inlet = inlet;
@@ -75,34 +79,17 @@ final class KafkaReceiver implements AutoCloseable {
     /**
      * The settings of the consumer.
      *
-     * @throws IllegalArgumentException naming a key whose value cannot be used
+     * @param key of the receiver's block
+     * @throws IOException or {@link IllegalArgumentException} naming a key whose value cannot be
+     *     used
      */
-    static Map<String, Object> settings(KafkaReceiverConfig config) {
+    static Map<String, Object> settings(String key, KafkaReceiverConfig config) throws IOException {
         if (config.heartbeatInterval().compareTo(config.sessionTimeout()) >= 0) {
-            throw new IllegalArgumentException(
-                    "distributor.receivers.kafka.heartbeat_interval must be less than"
-                            + " session_timeout");
+            throw new IOException(key + ".heartbeat_interval must be less than session_timeout");
         }
         Map<String, Object> settings =
                 KafkaClientSettings.connection(config.brokers(), config.clientId(), BROKER_TIME);
-        try {
-            Map<String, Object> login =
-                    config.effectiveSasl()
-                            .map(
-                                    s ->
-                                            KafkaClientSettings.sasl(
-                                                    s.mechanism(), s.username(), s.password()))
-                            .orElse(Map.of());
-            KafkaClientSettings.secure(settings, login, config.effectiveTls());
-        } catch (IllegalArgumentException e) {
-            // The message names the keys of the span log's client.
-            throw new IllegalArgumentException(
-                    e.getMessage()
-                            .replace("ingest.kafka.tls_", "ingest.kafka.tls.")
-                            .replace("ingest.kafka", "distributor.receivers.kafka")
-                            .replaceAll("(?:tls_)?(ca|cert|key)_path", "$1_file"),
-                    e);
-        }
+        KafkaClientSettings.secure(settings, login(key, config.auth()), tls(key, config));
         settings.put(ConsumerConfig.GROUP_ID_CONFIG, config.groupId());
         settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, config.initialOffset());
         settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
@@ -117,6 +104,23 @@ final class KafkaReceiver implements AutoCloseable {
         settings.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
         settings.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
         return settings;
+    }
+
+    private static Map<String, Object> login(String key, KafkaReceiverConfig.Auth auth) {
+        String prefix = key + (auth.sasl().isPresent() ? ".auth.sasl." : ".auth.plain_text.");
+        return auth.sasl()
+                .or(auth::plainText)
+                .map(s -> KafkaClientSettings.sasl(prefix, s.mechanism(), s.username(), s.password()))
+                .orElse(Map.of());
+    }
+
+    private static Optional<ClientTls> tls(String key, KafkaReceiverConfig config)
+            throws IOException {
+        String block = key + (config.tls().isPresent() ? ".tls" : ".auth.tls");
+        Optional<KafkaReceiverConfig.Tls> tls = config.tls().or(config.auth()::tls);
+        return tls.isEmpty() || tls.get().insecure()
+                ? Optional.empty()
+                : Optional.of(ClientTls.of(block, tls.get()));
     }
 
     private void run() {

@@ -77,7 +77,7 @@ public final class Receivers implements AutoCloseable {
                     case ReceiverSpec.Grpc grpc -> ReceiverServers.tls(grpc, grpc.server().tls());
                     case ReceiverSpec.Kafka kafka -> {
                         checkTenant(kafka, kafka.consumer().tenant(), requiresTokens);
-                        KafkaReceiver.settings(kafka.consumer());
+                        KafkaReceiver.settings(kafka.key(), kafka.consumer());
                     }
                     case ReceiverSpec.Udp udp -> checkTenant(udp, udp.socket().tenant(), requiresTokens);
                 }
@@ -155,7 +155,7 @@ public final class Receivers implements AutoCloseable {
         Optional<TenantId> tenant = tenant(kafka, kafka.consumer().tenant(), multitenancy);
         if (tenant.isPresent()) {
             Inlet inlet = new Inlet(distributor, kafka, "kafka", kafka.wire());
-            others.add(new KafkaReceiver(kafka.consumer(), tenant.get(), inlet));
+            others.add(new KafkaReceiver(kafka.key(), kafka.consumer(), tenant.get(), inlet));
         }
     }
 

@@ -10,11 +10,10 @@ import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.SessionProtocol;
 
-import io.netty.handler.ssl.SslContextBuilder;
 import io.tempo.core.config.ForwarderConfig;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.tls.ClientTls;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -80,20 +79,10 @@ final class Forwarder implements AutoCloseable {
     private static ClientFactory connections(String key, ForwarderConfig.Tls tls)
             throws IOException {
         ClientFactoryBuilder builder = ClientFactory.builder();
-        if (tls.insecure() || tls.certFile().isEmpty()) {
-            return builder.build();
+        if (!tls.insecure()) {
+            ClientTls.trusting(key + ".otlpgrpc.tls.cert_file", tls.certFile()).applyTo(builder);
         }
-        try {
-            File authorities = new File(tls.certFile());
-            SslContextBuilder.forClient()
-                    .trustManager(authorities); // fails now, not at the first call
-            return builder.tlsCustomizer(context -> context.trustManager(authorities)).build();
-        } catch (IllegalArgumentException e) {
-            throw new IOException(
-                    "%s.otlpgrpc.tls.cert_file: %s cannot be read, or has no certificate in PEM"
-                            .formatted(key, tls.certFile()),
-                    e);
-        }
+        return builder.build();
     }
 
     String name() {

@@ -16,7 +16,7 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.common.SessionProtocol;
 
 import io.tempo.core.config.RemoteWriteConfig;
-import io.tempo.core.server.ClientTls;
+import io.tempo.core.tls.ClientTls;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -72,7 +72,7 @@ final class HttpPoster implements AutoCloseable {
         ClientFactoryBuilder builder =
                 ClientFactory.builder().connectTimeout(CONNECT_TIMEOUT).idleTimeout(IDLE);
         if (tls.isPresent()) {
-            ClientTls.apply(key + ".tls_config", tls.get(), builder);
+            ClientTls.of(key + ".tls_config", tls.get()).applyTo(builder);
         }
         proxy.ifPresent(through -> builder.proxyConfig(through.tunnel()));
         connections = builder.build();

@@ -502,7 +502,7 @@ class RemoteWriteTest {
                 key + ".bearer_token_file: /none: there is no such file");
         assertWrong(
                 toReceiver("tls_config: {ca_file: /none}"),
-                key + ".tls_config.ca_file /none does not exist");
+                key + ".tls_config.ca_file: /none: there is no such file");
         assertWrong(
                 toReceiver("write_relabel_configs: [{action: forget}]"),
                 key + ".write_relabel_configs[0].action: expected replace");

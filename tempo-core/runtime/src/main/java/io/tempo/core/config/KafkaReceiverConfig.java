@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /**
  * Block {@code distributor.receivers.kafka}. The OpenTelemetry Collector has moved several of its
- * keys over time; all places are read, and the {@code effective} methods prefer the newest.
+ * keys over time; all places are read, and the newest is preferred.
  *
  * @param brokers host:port
  * @param initialOffset {@code earliest} or {@code latest}: where a new consumer group begins
@@ -60,16 +60,6 @@ public record KafkaReceiverConfig(
         return traces().encoding().isEmpty() ? encoding() : traces().encoding();
     }
 
-    /** TLS towards the brokers; empty if it is off. */
-    public Optional<ClientTlsConfig> effectiveTls() {
-        return tls().or(auth()::tls).filter(on -> !on.insecure()).map(Tls::asClientTls);
-    }
-
-    /** The login at the brokers; empty if there is none. */
-    public Optional<Sasl> effectiveSasl() {
-        return auth().sasl().or(auth()::plainText);
-    }
-
     /** Block {@code traces}; empty values are not set. */
     public record Traces(List<String> topics, String topic, String encoding) {}
 
@@ -116,17 +106,6 @@ public record KafkaReceiverConfig(
                     s.text("key_file"),
                     s.text("server_name_override"),
                     s.text("min_version"));
-        }
-
-        private ClientTlsConfig asClientTls() {
-            return new ClientTlsConfig(
-                    certFile(),
-                    keyFile(),
-                    caFile(),
-                    serverNameOverride(),
-                    insecureSkipVerify(),
-                    List.of(),
-                    minVersion().equals("1.3") ? "VersionTLS13" : "");
         }
     }
 }

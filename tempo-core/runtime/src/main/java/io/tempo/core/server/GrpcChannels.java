@@ -7,28 +7,18 @@ import com.linecorp.armeria.client.grpc.GrpcClientBuilder;
 import com.linecorp.armeria.client.grpc.GrpcClients;
 import com.linecorp.armeria.common.Scheme;
 import com.linecorp.armeria.common.SessionProtocol;
-import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.common.auth.AuthToken;
 import com.linecorp.armeria.common.grpc.GrpcSerializationFormats;
 
 import io.grpc.Codec;
-import io.netty.handler.ssl.SslContextBuilder;
 import io.tempo.core.auth.InternalToken;
-import io.tempo.core.config.ClientTlsConfig;
 import io.tempo.core.config.GrpcClientConfig;
+import io.tempo.core.tls.ClientTls;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 
 /**
  * How one component calls another by gRPC, as a {@code grpc_client_config} says: TLS, with a
@@ -74,68 +64,12 @@ public final class GrpcChannels implements AutoCloseable {
                         .pingInterval(PING_INTERVAL)
                         .idleTimeout(Duration.ofMinutes(1));
         if (config.tlsEnabled()) {
-            tls(key, config.tls(), builder);
+            ClientTls.of(key, config.tls()).applyTo(builder);
         }
         try {
             return new GrpcChannels(config, token, builder.build());
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new IOException(key + ": TLS cannot be set up: " + reason(e), e);
-        }
-    }
-
-    private static void tls(String key, ClientTlsConfig tls, ClientFactoryBuilder builder)
-            throws IOException {
-        tls.checkFiles(key);
-        if (!tls.tlsCertPath().isEmpty()) {
-            Path certificate = Path.of(tls.tlsCertPath());
-            Path secret = Path.of(tls.tlsKeyPath());
-            try {
-                builder.tls(TlsKeyPair.of(secret.toFile(), certificate.toFile()));
-            } catch (IllegalArgumentException | IllegalStateException e) {
-                throw new IOException(
-                        "%s.tls_cert_path: %s and %s are not a certificate and its key in PEM: %s"
-                                .formatted(key, certificate, secret, reason(e)),
-                        e);
-            }
-        }
-        if (tls.tlsInsecureSkipVerify()) {
-            builder.tlsNoVerify();
-        }
-        List<X509Certificate> trusted =
-                tls.tlsCaPath().isEmpty() || tls.tlsInsecureSkipVerify()
-                        ? List.of()
-                        : certificates(key + ".tls_ca_path", Path.of(tls.tlsCaPath()));
-        builder.tlsCustomizer(context -> customize(tls, trusted, context));
-    }
-
-    private static List<X509Certificate> certificates(String key, Path file) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
-            List<X509Certificate> all = new ArrayList<>();
-            for (var one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                all.add((X509Certificate) one);
-            }
-            if (!all.isEmpty()) {
-                return all;
-            }
-        } catch (CertificateException e) {
-            throw new IOException(
-                    key + ": " + file + " has no certificates in PEM: " + reason(e), e);
-        }
-        throw new IOException(key + ": " + file + " has no certificates in PEM");
-    }
-
-    private static void customize(
-            ClientTlsConfig tls, List<X509Certificate> trusted, SslContextBuilder context) {
-        if (!trusted.isEmpty()) {
-            context.trustManager(trusted);
-        }
-        if (!tls.tlsCipherSuites().isEmpty()) {
-            context.ciphers(tls.tlsCipherSuites());
-        }
-        switch (tls.tlsMinVersion()) {
-            case "VersionTLS13" -> context.protocols("TLSv1.3");
-            // What is older than 1.2 the Java runtime refuses anyway.
-            default -> context.protocols("TLSv1.3", "TLSv1.2");
         }
     }
 

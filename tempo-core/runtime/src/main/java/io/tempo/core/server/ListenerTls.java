@@ -9,6 +9,8 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.tempo.core.config.ListenerTlsConfig;
 import io.tempo.core.config.ReceiversConfig;
+import io.tempo.core.tls.PemSource;
+import io.tempo.core.tls.TlsCiphers;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -105,7 +107,7 @@ public final class ListenerTls {
                 auth,
                 authorities == null ? null : authorities.certificates(),
                 TlsCiphers.known("server.tls_cipher_suites", ciphers),
-                versions(minVersion.equals("VersionTLS13")));
+                TlsCiphers.protocols(minVersion.equals("VersionTLS13")));
     }
 
     /**
@@ -130,15 +132,11 @@ public final class ListenerTls {
                 identity,
                 clients ? ClientAuth.REQUIRE : ClientAuth.NONE,
                 clients
-                        ? PemSource.of(key, "", "", "client_ca_file", config.clientCaFile())
+                        ? PemSource.read(key + ".client_ca_file", config.clientCaFile())
                                 .certificates()
                         : null,
                 TlsCiphers.known(key + ".cipher_suites", config.cipherSuites()),
-                versions(config.minVersion().equals("1.3")));
-    }
-
-    private static List<String> versions(boolean newestOnly) {
-        return newestOnly ? List.of("TLSv1.3") : List.of("TLSv1.3", "TLSv1.2");
+                TlsCiphers.protocols(config.minVersion().equals("1.3")));
     }
 
     /** Makes a server listen at an address, in this way. */

@@ -2,6 +2,14 @@ package io.tempo.core.storage.s3;
 
 import io.tempo.core.config.S3Config;
 import io.tempo.core.storage.bucket.RequestMetrics;
+import io.tempo.core.tls.ClientTls;
+
+import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
+import org.apache.hc.client5.http.ssl.HostnameVerificationPolicy;
+import org.apache.hc.client5.http.ssl.HttpsSupport;
+import org.apache.hc.client5.http.ssl.NoopHostnameVerifier;
+import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
+import org.apache.hc.core5.reactor.ssl.SSLBufferMode;
 
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -30,6 +38,8 @@ import software.amazon.awssdk.services.s3.S3Configuration;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+
+import javax.net.ssl.SSLParameters;
 
 /**
  * Makes a client of a configuration. It does not retry: {@link S3ObjectStore} does.
@@ -104,9 +114,30 @@ final class S3Connection {
                         .socketTimeout(silence)
                         .tcpKeepAlive(true);
         if (!config.insecure()) {
-            S3Tls.strategy(config.tls()).ifPresent(builder::tlsSocketStrategy);
+            ClientTls tls = ClientTls.of("storage.trace.s3", config.tls());
+            if (!tls.equals(ClientTls.DEFAULT)) {
+                builder.tlsSocketStrategy(strategy(tls));
+            }
         }
         return builder.build();
+    }
+
+    private static TlsSocketStrategy strategy(ClientTls tls) throws IOException {
+        SSLParameters parameters = tls.parameters();
+        TlsSocketStrategy strategy =
+                new DefaultClientTlsStrategy(
+                        tls.context(),
+                        parameters.getProtocols(),
+                        parameters.getCipherSuites(),
+                        SSLBufferMode.STATIC,
+                        HostnameVerificationPolicy.CLIENT,
+                        tls.skipVerify()
+                                ? NoopHostnameVerifier.INSTANCE
+                                : HttpsSupport.getDefaultHostnameVerifier());
+        return tls.serverName().isEmpty()
+                ? strategy
+                : (socket, target, port, attachment, http) ->
+                        strategy.upgrade(socket, tls.serverName(), port, attachment, http);
     }
 
     private static AwsCredentialsProvider credentials(S3Config config) throws IOException {

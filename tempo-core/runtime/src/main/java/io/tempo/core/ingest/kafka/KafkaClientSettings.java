@@ -1,8 +1,8 @@
 package io.tempo.core.ingest.kafka;
 
-import io.tempo.core.config.ClientTlsConfig;
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.schema.Secret;
+import io.tempo.core.tls.ClientTls;
 
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.MetadataRecoveryStrategy;
@@ -13,6 +13,7 @@ import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -41,10 +42,22 @@ public final class KafkaClientSettings {
         }
         Map<String, Object> settings =
                 connection(kafka.address(), kafka.clientId(), kafka.dialTimeout());
-        secure(
-                settings,
-                sasl(kafka.saslMechanism(), kafka.saslUsername(), kafka.saslPassword()),
-                kafka.tlsEnabled() ? Optional.of(kafka.tls()) : Optional.empty());
+        Map<String, Object> login =
+                sasl(
+                        "ingest.kafka.sasl_",
+                        kafka.saslMechanism(),
+                        kafka.saslUsername(),
+                        kafka.saslPassword());
+        try {
+            secure(
+                    settings,
+                    login,
+                    kafka.tlsEnabled()
+                            ? Optional.of(ClientTls.of("ingest.kafka", kafka.tls()))
+                            : Optional.empty());
+        } catch (IOException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
         return settings;
     }
 
@@ -76,14 +89,11 @@ public final class KafkaClientSettings {
      * Adds TLS and a login to settings.
      *
      * @param sasl from {@link #sasl}
-     * @throws IllegalArgumentException naming a file of {@code tls} that cannot be used
      */
     public static void secure(
-            Map<String, Object> settings, Map<String, Object> sasl, Optional<ClientTlsConfig> tls) {
+            Map<String, Object> settings, Map<String, Object> sasl, Optional<ClientTls> tls) {
         settings.putAll(sasl);
         if (tls.isPresent()) {
-            // Told now, and not by each attempt to connect.
-            KafkaTlsEngineFactory.context(tls.get());
             settings.put(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG, KafkaTlsEngineFactory.class);
             settings.put(KafkaTlsEngineFactory.TLS_CONFIG, tls.get());
         }
@@ -145,9 +155,11 @@ public final class KafkaClientSettings {
     /**
      * The settings of a login; empty if there are no credentials.
      *
+     * @param prefix of the three keys, for errors: {@code ingest.kafka.sasl_}
      * @throws IllegalArgumentException if the mechanism is not supported, or a credential is missing
      */
-    public static Map<String, Object> sasl(String mechanism, String username, Secret password) {
+    public static Map<String, Object> sasl(
+            String prefix, String mechanism, String username, Secret password) {
         boolean credentials = !username.isEmpty() || password.isSet();
         String module =
                 switch (mechanism) {
@@ -156,7 +168,8 @@ public final class KafkaClientSettings {
                             "org.apache.kafka.common.security.scram.ScramLoginModule";
                     default ->
                             throw new IllegalArgumentException(
-                                    "ingest.kafka.sasl_mechanism "
+                                    prefix
+                                            + "mechanism "
                                             + mechanism
                                             + " is not supported; use PLAIN, SCRAM-SHA-256 or"
                                             + " SCRAM-SHA-512");
@@ -166,10 +179,10 @@ public final class KafkaClientSettings {
             return Map.of();
         }
         if (username.isEmpty() || !password.isSet()) {
+            String sibling = prefix.substring(prefix.lastIndexOf('.') + 1);
             throw new IllegalArgumentException(
-                    "ingest.kafka.sasl_mechanism "
-                            + mechanism
-                            + " needs both sasl_username and sasl_password");
+                    "%smechanism %s needs both %susername and %spassword"
+                            .formatted(prefix, mechanism, sibling, sibling));
         }
         return Map.of(
                 SaslConfigs.SASL_MECHANISM,

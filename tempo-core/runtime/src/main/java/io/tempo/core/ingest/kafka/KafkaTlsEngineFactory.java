@@ -1,95 +1,49 @@
 package io.tempo.core.ingest.kafka;
 
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import io.tempo.core.config.ClientTlsConfig;
+import io.tempo.core.tls.ClientTls;
 
-import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.security.auth.SslEngineFactory;
 
-import java.io.File;
-import java.io.IOException;
 import java.security.KeyStore;
 import java.util.Map;
 import java.util.Set;
 
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
 /**
- * TLS towards brokers as {@code ingest.kafka.tls_*} describes it, with PEM files; Kafka's own
- * factory knows neither another server name nor how to skip the verification. Kafka makes one for
- * each client, by its class.
+ * Applies a {@link ClientTls} to the connections to brokers; Kafka's own factory knows neither
+ * another server name nor how to skip the verification. Kafka makes one for each client, by its
+ * class.
  */
 public final class KafkaTlsEngineFactory implements SslEngineFactory {
 
-    /** The client's setting that holds the {@link ClientTlsConfig}. */
+    /** The client's setting that holds the {@link ClientTls}. */
     static final String TLS_CONFIG = "tempo.tls.config";
 
-    private ClientTlsConfig tls;
-    private SslContext context;
+    private ClientTls tls;
+    private SSLContext context;
 
     @Override
     public void configure(Map<String, ?> settings) {
-        tls = (ClientTlsConfig) settings.get(TLS_CONFIG);
+        tls = (ClientTls) settings.get(TLS_CONFIG);
         try {
-            context = context(tls);
-        } catch (IllegalArgumentException e) {
-            throw new ConfigException(e.getMessage());
+            context = tls.context();
+        } catch (SSLException e) {
+            throw new KafkaException("cannot set up TLS", e);
         }
-    }
-
-    /**
-     * What a client needs to speak TLS.
-     *
-     * @throws IllegalArgumentException saying which file of {@code ingest.kafka} cannot be used
-     */
-    static SslContext context(ClientTlsConfig tls) {
-        try {
-            tls.checkFiles("ingest.kafka");
-        } catch (IOException e) {
-            throw new IllegalArgumentException(e.getMessage(), e);
-        }
-        SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
-        try {
-            if (!tls.tlsCertPath().isEmpty()) {
-                builder.keyManager(new File(tls.tlsCertPath()), new File(tls.tlsKeyPath()));
-            }
-            if (tls.tlsInsecureSkipVerify()) {
-                builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
-                builder.endpointIdentificationAlgorithm(null);
-            } else if (!tls.tlsCaPath().isEmpty()) {
-                builder.trustManager(new File(tls.tlsCaPath()));
-            }
-            if (!tls.tlsCipherSuites().isEmpty()) {
-                builder.ciphers(tls.tlsCipherSuites());
-            }
-            return builder.protocols(protocols(tls.tlsMinVersion())).build();
-        } catch (SSLException | IllegalArgumentException e) {
-            throw new IllegalArgumentException("ingest.kafka.tls_*: " + reason(e), e);
-        }
-    }
-
-    private static String[] protocols(String minVersion) {
-        return switch (minVersion) {
-            case "VersionTLS13" -> new String[] {"TLSv1.3"};
-            // what is older than 1.2 the Java runtime refuses anyway
-            default -> new String[] {"TLSv1.3", "TLSv1.2"};
-        };
-    }
-
-    private static String reason(Throwable e) {
-        return e.getCause() == null ? e.getMessage() : e.getMessage() + ": " + e.getCause();
     }
 
     @Override
     public SSLEngine createClientSslEngine(
             String peerHost, int peerPort, String endpointIdentification) {
-        String host = tls.tlsServerName().isEmpty() ? peerHost : tls.tlsServerName();
-        return context.newEngine(ByteBufAllocator.DEFAULT, host, peerPort);
+        String host = tls.serverName().isEmpty() ? peerHost : tls.serverName();
+        SSLEngine engine = context.createSSLEngine(host, peerPort);
+        engine.setUseClientMode(true);
+        engine.setSSLParameters(tls.parameters());
+        return engine;
     }
 
     @Override

@@ -1,7 +1,10 @@
-package io.tempo.core.config;
+package io.tempo.core.tls;
 
-import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tempo.core.config.ClientTlsConfig;
+import io.tempo.core.testing.TestCertificates;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -11,7 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-class ClientTlsConfigTest {
+class ClientTlsTest {
 
     @TempDir private Path folder;
 
@@ -21,7 +24,7 @@ class ClientTlsConfigTest {
     }
 
     private static void assertRefused(ClientTlsConfig tls, String message) {
-        assertThatThrownBy(() -> tls.checkFiles("ingest.kafka"))
+        assertThatThrownBy(() -> ClientTls.of("ingest.kafka", tls))
                 .isInstanceOf(IOException.class)
                 .hasMessage(message);
     }
@@ -39,11 +42,9 @@ class ClientTlsConfigTest {
         assertRefused(
                 files("", "", folder, false),
                 "ingest.kafka.tls_ca_path: " + folder + " is a folder, expected a file");
-        assertThatThrownBy(() -> files("", "", "a\0b", false).checkFiles("ingest.kafka"))
+        assertThatThrownBy(() -> ClientTls.of("ingest.kafka", files("", "", "a\0b", false)))
                 .isInstanceOf(IOException.class)
                 .hasMessageStartingWith("ingest.kafka.tls_ca_path: ");
-        assertThatCode(() -> files(there, there, there, false).checkFiles("ingest.kafka"))
-                .doesNotThrowAnyException();
     }
 
     @Test
@@ -56,9 +57,30 @@ class ClientTlsConfigTest {
     }
 
     @Test
-    void whatNobodyReadsMayBeMissing() {
-        assertThatCode(() -> files("", "", folder.resolve("absent"), true).checkFiles("x"))
-                .doesNotThrowAnyException();
-        assertThatCode(() -> files("", "", "", false).checkFiles("x")).doesNotThrowAnyException();
+    void whatNobodyReadsMayBeMissing() throws IOException {
+        assertThat(ClientTls.of("x", files("", "", folder.resolve("absent"), true)).authorities())
+                .isEmpty();
+        assertThat(ClientTls.of("x", files("", "", "", false))).isEqualTo(ClientTls.DEFAULT);
+    }
+
+    @Test
+    void theKeyMustBelongToTheCertificateAndMayShareItsFile() throws IOException {
+        TestCertificates.Pair own = TestCertificates.make(folder, "own", "dns:own.test");
+        Path other = TestCertificates.make(folder, "other", "dns:other.test").key();
+        assertRefused(
+                files(own.certificate(), other, "", false),
+                "ingest.kafka.tls_key_path %s is not the key of ingest.kafka.tls_cert_path %s"
+                        .formatted(other, own.certificate()));
+
+        Path both =
+                Files.writeString(
+                        folder.resolve("both.pem"),
+                        "Bag Attributes\n"
+                                + Files.readString(own.key())
+                                + Files.readString(own.certificate()));
+        ClientTls tls = ClientTls.of("x", files(both, both, both, false));
+        assertThat(tls.identity().orElseThrow().certificateChain())
+                .hasSize(1)
+                .isEqualTo(tls.authorities());
     }
 }

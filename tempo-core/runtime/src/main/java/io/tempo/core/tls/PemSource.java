@@ -1,4 +1,4 @@
-package io.tempo.core.server;
+package io.tempo.core.tls;
 
 import com.linecorp.armeria.common.TlsKeyPair;
 
@@ -7,8 +7,9 @@ import io.tempo.core.files.FileFailure;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -21,6 +22,7 @@ import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Base64;
 import java.util.List;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -29,7 +31,7 @@ import java.util.regex.Pattern;
  *
  * @param name the key of the configuration, and the file if it is one
  */
-record PemSource(String name, String pem) {
+public record PemSource(String name, String pem) {
 
     private static final long MAX_BYTES = 1 << 20;
 
@@ -37,12 +39,16 @@ record PemSource(String name, String pem) {
     private static final Pattern PKCS8 =
             Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]*)-----END PRIVATE KEY-----");
 
+    private static final Pattern CERTIFICATE =
+            Pattern.compile("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----");
+
     /**
      * The one of two keys that is set.
      *
      * @throws IOException if none or both are, or the file cannot be read
      */
-    static PemSource of(String block, String textKey, String text, String fileKey, String file)
+    public static PemSource of(
+            String block, String textKey, String text, String fileKey, String file)
             throws IOException {
         if (file.isEmpty() && text.isEmpty()) {
             throw new IOException(
@@ -54,20 +60,30 @@ record PemSource(String name, String pem) {
                     "%s.%s and %s are both set; expected one of them"
                             .formatted(block, textKey, fileKey));
         }
-        if (file.isEmpty()) {
-            return new PemSource(block + "." + textKey, text);
-        }
-        String name = block + "." + fileKey + " " + file;
+        return file.isEmpty()
+                ? new PemSource(block + "." + textKey, text)
+                : read(block + "." + fileKey, file);
+    }
+
+    /**
+     * The content of a file.
+     *
+     * @param key of the configuration that names it
+     * @throws IOException naming the key, the file and the reason
+     */
+    public static PemSource read(String key, String file) throws IOException {
         try {
             Path path = Path.of(file);
-            if (Files.size(path) > MAX_BYTES) {
-                throw new IOException(name + " has more than " + MAX_BYTES + " bytes");
+            if (Files.isDirectory(path)) {
+                throw new FileSystemException(file, null, "is a folder, expected a file");
             }
-            return new PemSource(name, Files.readString(path, StandardCharsets.ISO_8859_1));
-        } catch (NoSuchFileException e) {
-            throw new IOException(name + " does not exist", e);
-        } catch (java.nio.file.FileSystemException | IllegalArgumentException e) {
-            throw new IOException(name + " cannot be read: " + FileFailure.describe(e), e);
+            if (Files.size(path) > MAX_BYTES) {
+                throw new FileSystemException(file, null, "is larger than 1 MiB");
+            }
+            return new PemSource(
+                    key + " " + file, Files.readString(path, StandardCharsets.ISO_8859_1));
+        } catch (IOException | InvalidPathException e) {
+            throw new IOException(key + ": " + FileFailure.describe(e), e);
         }
     }
 
@@ -76,11 +92,11 @@ record PemSource(String name, String pem) {
      *
      * @throws IOException if they are not, or do not belong together
      */
-    static TlsKeyPair identity(PemSource certificate, PemSource key) throws IOException {
+    public static TlsKeyPair identity(PemSource certificate, PemSource key) throws IOException {
         List<X509Certificate> chain = certificate.certificates();
         TlsKeyPair pair;
         try {
-            pair = TlsKeyPair.of(key.stream(), certificate.stream());
+            pair = TlsKeyPair.of(stream(key.pem), certificate.withoutKeys());
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new IOException(
                     key.name + " is not a private key in PEM without a passphrase", e);
@@ -127,10 +143,10 @@ record PemSource(String name, String pem) {
      *
      * @throws IOException if it is something else
      */
-    List<X509Certificate> certificates() throws IOException {
+    public List<X509Certificate> certificates() throws IOException {
         try {
             List<X509Certificate> certificates =
-                    CertificateFactory.getInstance("X.509").generateCertificates(stream()).stream()
+                    CertificateFactory.getInstance("X.509").generateCertificates(withoutKeys()).stream()
                             .map(X509Certificate.class::cast)
                             .toList();
             if (!certificates.isEmpty()) {
@@ -142,7 +158,19 @@ record PemSource(String name, String pem) {
         throw new IOException(name + " has no certificate in PEM");
     }
 
-    private ByteArrayInputStream stream() {
-        return new ByteArrayInputStream(pem.getBytes(StandardCharsets.ISO_8859_1));
+    /** One file may have both the certificates and the key, which Java's parser refuses. */
+    private ByteArrayInputStream withoutKeys() {
+        List<String> blocks = CERTIFICATE.matcher(pem).results().map(MatchResult::group).toList();
+        return stream(blocks.isEmpty() ? pem : String.join("\n", blocks));
+    }
+
+    private static ByteArrayInputStream stream(String text) {
+        return new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    /** Without the content, which may be a private key. */
+    @Override
+    public String toString() {
+        return name;
     }
 }

@@ -1,4 +1,4 @@
-package io.tempo.core.server;
+package io.tempo.core.tls;
 
 import java.io.IOException;
 import java.security.NoSuchAlgorithmException;
@@ -8,10 +8,15 @@ import java.util.Set;
 
 import javax.net.ssl.SSLContext;
 
-/** Names of cipher suites. */
-final class TlsCiphers {
+/** Names of cipher suites and protocol versions. */
+public final class TlsCiphers {
 
     private TlsCiphers() {}
+
+    /** The versions of TLS to speak. Java refuses those before 1.2. */
+    public static List<String> protocols(boolean newestOnly) {
+        return newestOnly ? List.of("TLSv1.3") : List.of("TLSv1.3", "TLSv1.2");
+    }
 
     /**
      * The names as Java has them.
@@ -19,7 +24,7 @@ final class TlsCiphers {
      * @param key of the configuration, for errors
      * @throws IOException if there is none of that name
      */
-    static List<String> known(String key, List<String> names) throws IOException {
+    public static List<String> known(String key, List<String> names) throws IOException {
         if (names.isEmpty()) {
             return List.of();
         }

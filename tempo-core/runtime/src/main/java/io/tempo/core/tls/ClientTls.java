@@ -1,0 +1,173 @@
+package io.tempo.core.tls;
+
+import com.linecorp.armeria.client.ClientFactoryBuilder;
+import com.linecorp.armeria.common.TlsKeyPair;
+
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.tempo.core.config.ClientTlsConfig;
+import io.tempo.core.config.KafkaReceiverConfig;
+import io.tempo.core.config.RemoteWriteConfig;
+
+import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
+
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+
+/**
+ * The TLS of a client, loaded and checked. Tempo, Prometheus and the Collector each have their own
+ * keys for it. All factories take the key of the block, and throw an {@link IOException} that names
+ * the key and the file that cannot be used. Immutable.
+ *
+ * @param identity the client's certificate and key
+ * @param authorities to trust; empty for those that Java trusts
+ * @param skipVerify whether any certificate of a server is accepted
+ * @param serverName that the server's certificate must have; "" for the host's. Callers apply it
+ * @param ciphers as Java names them; empty for the defaults
+ */
+public record ClientTls(
+        Optional<TlsKeyPair> identity,
+        List<X509Certificate> authorities,
+        boolean skipVerify,
+        String serverName,
+        List<String> ciphers,
+        List<String> protocols) {
+
+    /** Java's authorities, and no certificate of the client. */
+    public static final ClientTls DEFAULT = trusting(List.of());
+
+    /** From Tempo's {@code tls_*} keys. */
+    public static ClientTls of(String block, ClientTlsConfig tls) throws IOException {
+        return new ClientTls(
+                identity(block, "tls_cert_path", tls.tlsCertPath(), "tls_key_path", tls.tlsKeyPath()),
+                authorities(block + ".tls_ca_path", tls.tlsCaPath(), tls.tlsInsecureSkipVerify()),
+                tls.tlsInsecureSkipVerify(),
+                tls.tlsServerName(),
+                TlsCiphers.known(block + ".tls_cipher_suites", tls.tlsCipherSuites()),
+                TlsCiphers.protocols(tls.tlsMinVersion().equals("VersionTLS13")));
+    }
+
+    /** From the Collector's {@code tls}. */
+    public static ClientTls of(String block, KafkaReceiverConfig.Tls tls) throws IOException {
+        return new ClientTls(
+                identity(block, "cert_file", tls.certFile(), "key_file", tls.keyFile()),
+                authorities(block + ".ca_file", tls.caFile(), tls.insecureSkipVerify()),
+                tls.insecureSkipVerify(),
+                tls.serverNameOverride(),
+                List.of(),
+                TlsCiphers.protocols(tls.minVersion().equals("1.3")));
+    }
+
+    /** From Prometheus' {@code tls_config}, which also takes PEM as text. */
+    public static ClientTls of(String block, RemoteWriteConfig.Tls tls) throws IOException {
+        boolean hasCertificate = !tls.cert().isEmpty() || !tls.certFile().isEmpty();
+        if (hasCertificate != (tls.key().isSet() || !tls.keyFile().isEmpty())) {
+            throw new IOException(block + ": a certificate and its key must both be set");
+        }
+        TlsKeyPair identity = null;
+        if (hasCertificate) {
+            identity =
+                    PemSource.identity(
+                            PemSource.of(block, "cert", tls.cert(), "cert_file", tls.certFile()),
+                            PemSource.of(
+                                    block, "key", tls.key().value(), "key_file", tls.keyFile()));
+        }
+        return new ClientTls(
+                Optional.ofNullable(identity),
+                tls.insecureSkipVerify() || (tls.ca().isEmpty() && tls.caFile().isEmpty())
+                        ? List.of()
+                        : PemSource.of(block, "ca", tls.ca(), "ca_file", tls.caFile())
+                                .certificates(),
+                tls.insecureSkipVerify(),
+                tls.serverName(),
+                List.of(),
+                TlsCiphers.protocols(false));
+    }
+
+    /**
+     * From a single key that names a file of authorities.
+     *
+     * @param file "" for those that Java trusts
+     */
+    public static ClientTls trusting(String key, String file) throws IOException {
+        return trusting(authorities(key, file, /* skipVerify= */ false));
+    }
+
+    private static ClientTls trusting(List<X509Certificate> authorities) {
+        return new ClientTls(
+                Optional.empty(), authorities, false, "", List.of(), TlsCiphers.protocols(false));
+    }
+
+    private static Optional<TlsKeyPair> identity(
+            String block, String certKey, String certFile, String keyKey, String keyFile)
+            throws IOException {
+        if (certFile.isEmpty() != keyFile.isEmpty()) {
+            throw new IOException(
+                    "%s: %s and %s must both be set, but only one is"
+                            .formatted(block, certKey, keyKey));
+        }
+        return certFile.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        PemSource.identity(
+                                PemSource.read(block + "." + certKey, certFile),
+                                PemSource.read(block + "." + keyKey, keyFile)));
+    }
+
+    private static List<X509Certificate> authorities(String key, String file, boolean skipVerify)
+            throws IOException {
+        return file.isEmpty() || skipVerify ? List.of() : PemSource.read(key, file).certificates();
+    }
+
+    /** Sets up Armeria's clients. */
+    public void applyTo(ClientFactoryBuilder clients) {
+        identity.ifPresent(clients::tls);
+        if (skipVerify) {
+            clients.tlsNoVerify();
+        }
+        clients.tlsCustomizer(
+                context -> {
+                    context.protocols(protocols);
+                    if (!authorities.isEmpty()) {
+                        context.trustManager(authorities);
+                    }
+                    if (!ciphers.isEmpty()) {
+                        context.ciphers(ciphers);
+                    }
+                });
+    }
+
+    /** The certificates, for clients that use Java's TLS; they also need {@link #parameters}. */
+    public SSLContext context() throws SSLException {
+        SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
+        identity.ifPresent(own -> builder.keyManager(own.privateKey(), own.certificateChain()));
+        if (skipVerify) {
+            builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
+        } else if (!authorities.isEmpty()) {
+            builder.trustManager(authorities);
+        }
+        return ((JdkSslContext) builder.build()).context();
+    }
+
+    /** The versions, the cipher suites, and the check of the server's name. */
+    public SSLParameters parameters() {
+        SSLParameters parameters =
+                new SSLParameters(
+                        ciphers.isEmpty() ? null : ciphers.toArray(String[]::new),
+                        protocols.toArray(String[]::new));
+        parameters.setEndpointIdentificationAlgorithm(skipVerify ? null : "HTTPS");
+        return parameters;
+    }
+
+    /** Without the private key. */
+    @Override
+    public String toString() {
+        return "TLS " + protocols;
+    }
+}
