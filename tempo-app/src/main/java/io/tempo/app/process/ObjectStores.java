@@ -50,12 +50,12 @@ public final class ObjectStores {
                 try {
                     yield new LocalObjectStore(config.local().path());
                 } catch (IOException e) {
-                    throw FileFailure.of("storage.trace.local.path", e);
+                    throw FileFailure.of(config.key() + ".local.path", e);
                 }
             }
-            case S3 -> S3ObjectStore.open(config.s3(), metrics);
-            case GCS -> GcsObjectStore.open(config.gcs(), metrics);
-            case AZURE -> AzureObjectStore.open(config.azure(), metrics);
+            case S3 -> S3ObjectStore.open(config.key() + ".s3", config.s3(), metrics);
+            case GCS -> GcsObjectStore.open(config.key() + ".gcs", config.gcs(), metrics);
+            case AZURE -> AzureObjectStore.open(config.key() + ".azure", config.azure(), metrics);
         };
     }
 
@@ -66,9 +66,9 @@ public final class ObjectStores {
      */
     static void check(StoreConfig config) throws IOException {
         switch (config.kind()) {
-            case S3 -> S3ObjectStore.check(config.s3());
-            case GCS -> GcsObjectStore.check(config.gcs());
-            case AZURE -> AzureObjectStore.check(config.azure());
+            case S3 -> S3ObjectStore.check(config.key() + ".s3", config.s3());
+            case GCS -> GcsObjectStore.check(config.key() + ".gcs", config.gcs());
+            case AZURE -> AzureObjectStore.check(config.key() + ".azure", config.azure());
             case LOCAL -> {}
         }
     }

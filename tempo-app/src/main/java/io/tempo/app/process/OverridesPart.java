@@ -48,8 +48,6 @@ final class OverridesPart {
 
     private static final Logger LOG = LoggerFactory.getLogger(OverridesPart.class);
 
-    private static final String CLIENT = "overrides.user_configurable_overrides.client";
-
     /** The other targets use none of the stored keys, and need no access to the store. */
     private static final Set<Target> READERS =
             Set.of(Target.ALL, Target.DISTRIBUTOR, Target.METRICS_GENERATOR, Target.QUERY_FRONTEND);
@@ -96,39 +94,22 @@ final class OverridesPart {
     /** Checks the configuration of the store without opening it. */
     static void check(Config config) throws IOException {
         if (isOn(config)) {
-            try {
-                ObjectStores.check(store(config));
-            } catch (IOException e) {
-                throw withKey(config, e);
-            }
+            ObjectStores.check(store(config));
         }
-    }
-
-    /** Stores name their keys as those below {@code storage.trace}. */
-    private static IOException withKey(Config config, IOException e) {
-        return store(config) instanceof UserOverridesConfig.Client
-                ? new IOException(
-                        String.valueOf(e.getMessage()).replace("storage.trace", CLIENT), e)
-                : e;
     }
 
     private static StoredOverrides start(Shell shell, Section defaults) throws IOException {
         Config config = shell.config();
         UserOverridesConfig settings = config.overrides().userConfigurableOverrides();
         StoreConfig where = store(config);
-        ObjectStore objects;
-        try {
-            objects = ObjectStores.open(where, shell.metrics());
-        } catch (IOException e) {
-            throw withKey(config, e);
-        }
+        ObjectStore objects = ObjectStores.open(where, shell.metrics());
         String traces = config.storage().trace().root();
         boolean hasTraces = where.root().equals(traces);
         if (!hasTraces && where.root().startsWith(traces)) {
             LOG.warn(
                     "{} is inside the store of the traces, where its folder is taken for a tenant"
                             + " without blocks; keep empty_tenant_deletion_enabled off, or move it",
-                    CLIENT);
+                    where.key());
         }
         StoredOverrides stored =
                 new StoredOverrides(

@@ -296,6 +296,7 @@ final class TestCluster implements AutoCloseable {
     ObjectStore objects() throws IOException {
         String yaml = "storage:\n  trace:\n    " + storage();
         return S3ObjectStore.open(
+                "storage.trace.s3",
                 ConfigLoader.loadYaml("test.yaml", yaml).config().storage().trace().s3(),
                 new SimpleMeterRegistry());
     }

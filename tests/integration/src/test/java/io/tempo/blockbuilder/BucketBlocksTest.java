@@ -27,7 +27,7 @@ class BucketBlocksTest {
                                 + S3TestServer.yaml(server.port(), server.newBucket())
                                 + "}}");
         S3ObjectStore bucket =
-                S3ObjectStore.open(storage.storage().trace().s3(), new SimpleMeterRegistry());
+                S3ObjectStore.open("storage.trace.s3", storage.storage().trace().s3(), new SimpleMeterRegistry());
         try (SpanLogKit log = SpanLogKit.topic("bucket", 1);
                 BlockStore store = TestBuilder.store(bucket)) {
             for (int i = 0; i < 100; i++) {

@@ -43,6 +43,11 @@ public record StorageConfig(Trace trace) {
             implements StoreConfig {
 
         @Override
+        public String key() {
+            return "storage.trace";
+        }
+
+        @Override
         public StorageBackend kind() {
             return backend();
         }

@@ -3,6 +3,9 @@ package io.tempo.core.config;
 /** The keys that select and configure an object store; several blocks have them. */
 public interface StoreConfig {
 
+    /** The path of the block, for errors: {@code storage.trace}. */
+    String key();
+
     StorageBackend kind();
 
     StorageConfig.Local local();

@@ -46,6 +46,11 @@ public record UserOverridesConfig(boolean enabled, Duration pollInterval, Client
                     AzureConfig.of(s.section("azure")));
         }
 
+        @Override
+        public String key() {
+            return "overrides.user_configurable_overrides.client";
+        }
+
         /** Only defined if {@link #backend} is set. */
         @Override
         public StorageBackend kind() {

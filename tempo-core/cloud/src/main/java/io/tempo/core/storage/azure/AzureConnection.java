@@ -33,7 +33,6 @@ import java.util.regex.Pattern;
 /** Makes a client of a container. It does not retry: {@link AzureObjectStore} does. */
 final class AzureConnection {
 
-    private static final String KEYS = "storage.trace.azure";
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
     /** The SDK's default is the newest version, which reaches some regions and clouds later. */
@@ -71,15 +70,16 @@ final class AzureConnection {
      * @throws IOException naming the key or the environment variable that is missing or wrong
      */
     static BlobContainerClient open(
+            String block,
             AzureConfig config,
             Map<String, String> environment,
             HttpClient http,
             RequestMetrics metrics)
             throws IOException {
-        String account = account(config, environment);
+        String account = account(block, config, environment);
         BlobContainerClientBuilder client =
                 new BlobContainerClientBuilder()
-                        .endpoint(accountUrl(account, config.endpointSuffix()))
+                        .endpoint(accountUrl(block, account, config.endpointSuffix()))
                         .containerName(config.containerName())
                         .serviceVersion(VERSION)
                         .httpClient(http)
@@ -88,20 +88,20 @@ final class AzureConnection {
                         .addPolicy(new Timing(metrics));
         try {
             if (config.useFederatedToken()) {
-                client.credential(workloadIdentity(environment, http));
+                client.credential(workloadIdentity(block, environment, http));
             } else if (config.useManagedIdentity() || !config.userAssignedId().isEmpty()) {
                 client.credential(managedIdentity(config.userAssignedId(), http));
             } else {
                 client.credential(
-                        new StorageSharedKeyCredential(account, key(config, environment)));
+                        new StorageSharedKeyCredential(account, key(block, config, environment)));
             }
             return client.buildClient();
         } catch (IllegalArgumentException e) {
-            throw new IOException(KEYS + ": " + e.getMessage(), e);
+            throw new IOException(block + ": " + e.getMessage(), e);
         }
     }
 
-    private static String account(AzureConfig config, Map<String, String> environment)
+    private static String account(String block, AzureConfig config, Map<String, String> environment)
             throws IOException {
         String account =
                 config.storageAccountName().isEmpty()
@@ -109,7 +109,7 @@ final class AzureConnection {
                         : config.storageAccountName();
         if (!account.matches("[A-Za-z0-9-]+")) {
             throw new IOException(
-                    KEYS
+                    block
                             + ".storage_account_name: expected the name of a storage account, here"
                             + " or in AZURE_STORAGE_ACCOUNT, found '"
                             + account
@@ -119,7 +119,7 @@ final class AzureConnection {
     }
 
     /** The clouds have the account in the host name; Azurite has it in the path. */
-    static String accountUrl(String account, String suffix) throws IOException {
+    static String accountUrl(String block, String account, String suffix) throws IOException {
         if (DOMAIN.matcher(suffix).matches()) {
             return "https://" + account + '.' + suffix;
         }
@@ -127,14 +127,14 @@ final class AzureConnection {
             return (suffix.contains("://") ? "" : "http://") + suffix + '/' + account;
         }
         throw new IOException(
-                KEYS
+                block
                         + ".endpoint_suffix: expected a domain such as blob.core.windows.net, or"
                         + " host:port of an emulator, found '"
                         + suffix
                         + "'");
     }
 
-    private static String key(AzureConfig config, Map<String, String> environment)
+    private static String key(String block, AzureConfig config, Map<String, String> environment)
             throws IOException {
         String key =
                 config.storageAccountKey().isSet()
@@ -142,26 +142,26 @@ final class AzureConnection {
                         : environment.getOrDefault("AZURE_STORAGE_KEY", "").strip();
         if (key.isEmpty()) {
             throw new IOException(
-                    KEYS
+                    block
                             + ": no credentials; set use_federated_token, use_managed_identity,"
                             + " storage_account_key or AZURE_STORAGE_KEY");
         }
         try {
             var _ = Base64.getDecoder().decode(key);
         } catch (IllegalArgumentException e) {
-            throw new IOException(KEYS + ".storage_account_key: expected a key in Base64", e);
+            throw new IOException(block + ".storage_account_key: expected a key in Base64", e);
         }
         return key;
     }
 
     /** From the variables that the workload identity webhook sets in a pod. */
     private static TokenCredential workloadIdentity(
-            Map<String, String> environment, HttpClient http) throws IOException {
+            String block, Map<String, String> environment, HttpClient http) throws IOException {
         WorkloadIdentityCredentialBuilder identity =
                 new WorkloadIdentityCredentialBuilder()
-                        .clientId(variable(environment, "AZURE_CLIENT_ID"))
-                        .tenantId(variable(environment, "AZURE_TENANT_ID"))
-                        .tokenFilePath(variable(environment, "AZURE_FEDERATED_TOKEN_FILE"))
+                        .clientId(variable(block, environment, "AZURE_CLIENT_ID"))
+                        .tenantId(variable(block, environment, "AZURE_TENANT_ID"))
+                        .tokenFilePath(variable(block, environment, "AZURE_FEDERATED_TOKEN_FILE"))
                         // Discovery asks the public cloud, which a private cluster may not reach.
                         .disableInstanceDiscovery()
                         .httpClient(http);
@@ -172,12 +172,12 @@ final class AzureConnection {
         return identity.build();
     }
 
-    private static String variable(Map<String, String> environment, String name)
+    private static String variable(String block, Map<String, String> environment, String name)
             throws IOException {
         String value = environment.getOrDefault(name, "");
         if (value.isEmpty()) {
             throw new IOException(
-                    KEYS
+                    block
                             + ".use_federated_token: "
                             + name
                             + " is not set; the pod needs the label"

@@ -31,27 +31,29 @@ public final class AzureObjectStore extends BucketStore {
     /**
      * Connects, and checks that the container can be listed.
      *
+     * @param key of the block, for errors: {@code storage.trace.azure}
      * @throws IOException naming the key that is wrong, or the container and the server's response
      */
-    public static AzureObjectStore open(AzureConfig config, MeterRegistry metrics)
+    public static AzureObjectStore open(String key, AzureConfig config, MeterRegistry metrics)
             throws IOException {
         return open(
-                config, metrics, System.getenv(), AzureConnection.http(Bucket.SILENCE), BACKOFF);
+                key, config, metrics, System.getenv(), AzureConnection.http(Bucket.SILENCE), BACKOFF);
     }
 
     /**
      * @param http sends all requests, also those for tokens
      */
     static AzureObjectStore open(
+            String key,
             AzureConfig config,
             MeterRegistry registry,
             Map<String, String> environment,
             HttpClient http,
             BackoffConfig backoff)
             throws IOException {
-        BucketSettings settings = settings(config, backoff);
+        BucketSettings settings = settings(key, config, backoff);
         RequestMetrics metrics = new RequestMetrics(registry);
-        BlobContainerClient client = AzureConnection.open(config, environment, http, metrics);
+        BlobContainerClient client = AzureConnection.open(key, config, environment, http, metrics);
         AzureObjectStore store = new AzureObjectStore(new AzureBucket(client), settings, metrics);
         store.checkAccessOrClose();
         return store;
@@ -62,19 +64,20 @@ public final class AzureObjectStore extends BucketStore {
      *
      * @throws IOException naming the key that is wrong
      */
-    public static void check(AzureConfig config) throws IOException {
-        settings(config, BACKOFF);
+    public static void check(String key, AzureConfig config) throws IOException {
+        settings(key, config, BACKOFF);
         AzureConnection.open(
+                key,
                 config,
                 System.getenv(),
                 AzureConnection.http(Bucket.SILENCE),
                 new RequestMetrics(new SimpleMeterRegistry()));
     }
 
-    private static BucketSettings settings(AzureConfig config, BackoffConfig backoff)
+    private static BucketSettings settings(String key, AzureConfig config, BackoffConfig backoff)
             throws IOException {
         return new BucketSettings(
-                BucketSettings.prefix("storage.trace.azure.prefix", config.prefix()),
+                BucketSettings.prefix(key + ".prefix", config.prefix()),
                 ATTEMPTS,
                 backoff,
                 config.hedgeRequestsAt(),

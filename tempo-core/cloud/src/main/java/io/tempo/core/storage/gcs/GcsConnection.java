@@ -41,12 +41,13 @@ final class GcsConnection {
      * @param silence how long the server may send nothing
      */
     static Storage open(
+            String key,
             GcsConfig config,
             GoogleCredentials credentials,
             RequestMetrics metrics,
             Duration silence)
             throws IOException {
-        String root = rootUrl(config.endpoint());
+        String root = rootUrl(key, config.endpoint());
         HttpCredentialsAdapter authorization =
                 credentials == null
                         ? null
@@ -102,7 +103,7 @@ final class GcsConnection {
                         new SSLConnectionSocketFactory(
                                 SslUtils.trustAllSSLContext(), NoopHostnameVerifier.INSTANCE));
             } catch (GeneralSecurityException e) {
-                throw new IOException("storage.trace.gcs: cannot set up TLS: " + e.getMessage(), e);
+                throw new IOException("cannot set up TLS for GCS: " + e.getMessage(), e);
             }
         }
         return new ApacheHttpTransport(http.build());
@@ -112,7 +113,7 @@ final class GcsConnection {
      * The URL that {@code storage/v1/} and {@code upload/} are below. The configured endpoint may
      * end with {@code /storage/v1/}, as it does for Tempo.
      */
-    static String rootUrl(String endpoint) throws IOException {
+    static String rootUrl(String key, String endpoint) throws IOException {
         if (endpoint.isEmpty()) {
             return Storage.DEFAULT_ROOT_URL;
         }
@@ -130,7 +131,7 @@ final class GcsConnection {
             malformed = e;
         }
         throw new IOException(
-                "storage.trace.gcs.endpoint: expected a URL such as"
+                key + ".endpoint: expected a URL such as"
                         + " https://storage.googleapis.com/storage/v1/, found '"
                         + endpoint
                         + "'",

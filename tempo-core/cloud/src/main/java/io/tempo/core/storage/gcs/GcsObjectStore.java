@@ -31,12 +31,13 @@ public final class GcsObjectStore extends BucketStore {
     /**
      * Connects with Application Default Credentials, and checks that the bucket can be listed.
      *
+     * @param key of the block, for errors: {@code storage.trace.gcs}
      * @throws IOException naming the key that is wrong, or the bucket and the server's response
      */
-    public static GcsObjectStore open(GcsConfig config, MeterRegistry metrics) throws IOException {
-        check(config);
-        GoogleCredentials credentials = config.insecure() ? null : defaultCredentials();
-        return open(config, metrics, credentials, BACKOFF, Bucket.SILENCE);
+    public static GcsObjectStore open(String key, GcsConfig config, MeterRegistry metrics) throws IOException {
+        check(key, config);
+        GoogleCredentials credentials = config.insecure() ? null : defaultCredentials(key);
+        return open(key, config, metrics, credentials, BACKOFF, Bucket.SILENCE);
     }
 
     /**
@@ -44,16 +45,17 @@ public final class GcsObjectStore extends BucketStore {
      * @param silence how long the server may send nothing
      */
     static GcsObjectStore open(
+            String key,
             GcsConfig config,
             MeterRegistry registry,
             GoogleCredentials credentials,
             BackoffConfig backoff,
             Duration silence)
             throws IOException {
-        BucketSettings settings = settings(config, backoff);
+        BucketSettings settings = settings(key, config, backoff);
         RequestMetrics metrics = new RequestMetrics(registry);
         GcsBucket bucket =
-                new GcsBucket(GcsConnection.open(config, credentials, metrics, silence), config);
+                new GcsBucket(GcsConnection.open(key, config, credentials, metrics, silence), config);
         GcsObjectStore store = new GcsObjectStore(bucket, settings, metrics);
         store.checkAccessOrClose();
         return store;
@@ -64,28 +66,28 @@ public final class GcsObjectStore extends BucketStore {
      *
      * @throws IOException naming the key that is wrong
      */
-    public static void check(GcsConfig config) throws IOException {
-        GcsConnection.rootUrl(config.endpoint());
-        settings(config, BACKOFF);
+    public static void check(String key, GcsConfig config) throws IOException {
+        GcsConnection.rootUrl(key, config.endpoint());
+        settings(key, config, BACKOFF);
     }
 
-    private static GoogleCredentials defaultCredentials() throws IOException {
+    private static GoogleCredentials defaultCredentials(String key) throws IOException {
         try {
             return GoogleCredentials.getApplicationDefault();
         } catch (IOException | IllegalArgumentException e) {
             throw new IOException(
-                    "storage.trace.gcs: no usable credentials; use workload identity, or set"
+                    key + ": no usable credentials; use workload identity, or set"
                             + " GOOGLE_APPLICATION_CREDENTIALS to a key file: "
                             + String.valueOf(e.getMessage()).lines().findFirst().orElse(""),
                     e);
         }
     }
 
-    private static BucketSettings settings(GcsConfig config, BackoffConfig backoff)
+    private static BucketSettings settings(String key, GcsConfig config, BackoffConfig backoff)
             throws IOException {
         long chunk = Math.ceilDiv(config.chunkBufferSize(), PartSizes.UNIT) * PartSizes.UNIT;
         return new BucketSettings(
-                BucketSettings.prefix("storage.trace.gcs.prefix", config.prefix()),
+                BucketSettings.prefix(key + ".prefix", config.prefix()),
                 Math.clamp(config.maxRetries() + 1L, 1, Integer.MAX_VALUE),
                 backoff,
                 config.hedgeRequestsAt(),

@@ -39,11 +39,11 @@ final class RequestHeaders {
     /**
      * @throws IOException if a key for encryption is none
      */
-    RequestHeaders(S3Config config) throws IOException {
+    RequestHeaders(String block, S3Config config) throws IOException {
         if (!config.storageClass().isEmpty()) {
             copying.put("x-amz-storage-class", config.storageClass());
         }
-        encrypt(config.sse());
+        encrypt(block, config.sse());
         writing.putAll(copying);
         // A copy takes tags and metadata from its source.
         if (!config.tags().isEmpty()) {
@@ -51,11 +51,11 @@ final class RequestHeaders {
         }
         config.metadata().forEach((name, value) -> writing.put("x-amz-meta-" + name, value));
         if (config.sse().type().equals("SSE-C")) {
-            customerKey(customerKey(config.sse()));
+            customerKey(customerKey(block, config.sse()));
         }
     }
 
-    private void encrypt(S3Config.Sse sse) throws IOException {
+    private void encrypt(String block, S3Config.Sse sse) throws IOException {
         switch (sse.type()) {
             case "SSE-S3" -> copying.put(SSE, "AES256");
             case "SSE-KMS" -> {
@@ -64,7 +64,7 @@ final class RequestHeaders {
                     copying.put(SSE + "-aws-kms-key-id", sse.kmsKeyId());
                 }
                 if (!sse.kmsEncryptionContext().isEmpty()) {
-                    copying.put(SSE + "-context", base64(context(sse)));
+                    copying.put(SSE + "-context", base64(context(block, sse)));
                 }
             }
             default -> {
@@ -73,28 +73,29 @@ final class RequestHeaders {
         }
     }
 
-    private static byte[] context(S3Config.Sse sse) throws IOException {
+    private static byte[] context(String block, S3Config.Sse sse) throws IOException {
         byte[] context = sse.kmsEncryptionContext().getBytes(UTF_8);
         try {
             if (new ObjectMapper().readTree(context).isObject()) {
                 return context;
             }
         } catch (JsonProcessingException e) {
-            throw wrongContext(e);
+            throw wrongContext(block, e);
         }
-        throw wrongContext(null);
+        throw wrongContext(block, null);
     }
 
-    private static IOException wrongContext(Throwable cause) {
+    private static IOException wrongContext(String block, Throwable cause) {
         return new IOException(
-                "storage.trace.s3.sse.kms_encryption_context: expected a JSON object", cause);
+                block + ".sse.kms_encryption_context: expected a JSON object", cause);
     }
 
-    private static byte[] customerKey(S3Config.Sse sse) throws IOException {
+    private static byte[] customerKey(String block, S3Config.Sse sse) throws IOException {
         byte[] key = sse.encryptionKey().value().getBytes(UTF_8);
         if (key.length != CUSTOMER_KEY_BYTES) {
             throw new IOException(
-                    "storage.trace.s3.sse.encryption_key: expected "
+                    block
+                            + ".sse.encryption_key: expected "
                             + CUSTOMER_KEY_BYTES
                             + " bytes for SSE-C, found "
                             + key.length);

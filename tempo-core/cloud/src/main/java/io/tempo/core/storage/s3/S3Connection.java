@@ -65,14 +65,15 @@ final class S3Connection {
      * @throws IOException if something in the configuration is not as it should be
      */
     static S3Client open(
+            String key,
             S3Config config,
             S3Endpoint endpoint,
             RequestMetrics metrics,
             S3Regions regions,
             Duration silence)
             throws IOException {
-        AwsCredentialsProvider credentials = credentials(config);
-        SdkHttpClient http = http(config, silence);
+        AwsCredentialsProvider credentials = credentials(key, config);
+        SdkHttpClient http = http(key, config, silence);
         try {
             Optional<String> region = endpoint.region().or(S3Connection::regionOfEnvironment);
             S3ClientBuilder builder =
@@ -105,7 +106,8 @@ final class S3Connection {
         }
     }
 
-    private static SdkHttpClient http(S3Config config, Duration silence) throws IOException {
+    private static SdkHttpClient http(String key, S3Config config, Duration silence)
+            throws IOException {
         Apache5HttpClient.Builder builder =
                 Apache5HttpClient.builder()
                         .maxConnections(MAX_CONNECTIONS)
@@ -114,7 +116,7 @@ final class S3Connection {
                         .socketTimeout(silence)
                         .tcpKeepAlive(true);
         if (!config.insecure()) {
-            ClientTls tls = ClientTls.of("storage.trace.s3", config.tls());
+            ClientTls tls = ClientTls.of(key, config.tls());
             if (!tls.equals(ClientTls.DEFAULT)) {
                 builder.tlsSocketStrategy(strategy(tls));
             }
@@ -140,13 +142,15 @@ final class S3Connection {
                         strategy.upgrade(socket, tls.serverName(), port, attachment, http);
     }
 
-    private static AwsCredentialsProvider credentials(S3Config config) throws IOException {
+    private static AwsCredentialsProvider credentials(String key, S3Config config)
+            throws IOException {
         if (config.accessKey().isEmpty() && !config.secretKey().isSet()) {
             return DefaultCredentialsProvider.builder().build();
         }
         if (config.accessKey().isEmpty() || !config.secretKey().isSet()) {
             throw new IOException(
-                    "storage.trace.s3: access_key and secret_key must both be set, but only "
+                    key
+                            + ": access_key and secret_key must both be set, but only "
                             + (config.secretKey().isSet() ? "secret_key" : "access_key")
                             + " is set");
         }

@@ -36,7 +36,7 @@ record S3Endpoint(
     /**
      * @throws IOException if the configured endpoint is none
      */
-    static S3Endpoint of(S3Config config) throws IOException {
+    static S3Endpoint of(String key, S3Config config) throws IOException {
         String endpoint = config.endpoint();
         Optional<String> region =
                 config.region().isEmpty() ? Optional.empty() : Optional.of(config.region());
@@ -44,7 +44,7 @@ record S3Endpoint(
             boolean path = config.forcePathStyle() || config.bucketLookupType() == LOOKUP_PATH;
             return new S3Endpoint(Optional.empty(), region, path, "Amazon S3");
         }
-        URI uri = uri(endpoint, config.insecure());
+        URI uri = uri(key, endpoint, config.insecure());
         Matcher aws = AWS.matcher(uri.getHost());
         Matcher other = AWS_OTHER.matcher(uri.getHost());
         boolean isAws = aws.matches();
@@ -69,7 +69,7 @@ record S3Endpoint(
         return new S3Endpoint(override, Optional.of(of), pathStyle, shown);
     }
 
-    private static URI uri(String endpoint, boolean insecure) throws IOException {
+    private static URI uri(String key, String endpoint, boolean insecure) throws IOException {
         try {
             URI uri = new URI((insecure ? "http://" : "https://") + endpoint);
             if (uri.getHost() != null
@@ -79,14 +79,15 @@ record S3Endpoint(
                 return uri;
             }
         } catch (URISyntaxException e) {
-            throw wrong(endpoint, e);
+            throw wrong(key, endpoint, e);
         }
-        throw wrong(endpoint, null);
+        throw wrong(key, endpoint, null);
     }
 
-    private static IOException wrong(String endpoint, Throwable cause) {
+    private static IOException wrong(String key, String endpoint, Throwable cause) {
         return new IOException(
-                "storage.trace.s3.endpoint: expected host or host:port without a scheme or path,"
+                key
+                        + ".endpoint: expected host or host:port without a scheme or path,"
                         + " found '"
                         + endpoint
                         + "'",

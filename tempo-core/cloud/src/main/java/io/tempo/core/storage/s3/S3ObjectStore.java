@@ -53,18 +53,20 @@ public final class S3ObjectStore extends BucketStore {
     /**
      * Connects, and makes sure that the bucket can be listed.
      *
+     * @param key of the block, for errors: {@code storage.trace.s3}
      * @param metrics where requests are measured
-     * @throws IOException naming the key of {@code storage.trace.s3} that is wrong, or the bucket
-     *     and what the server said
+     * @throws IOException naming the key that is wrong, or the bucket and what the server said
      */
-    public static S3ObjectStore open(S3Config config, MeterRegistry metrics) throws IOException {
-        return open(config, metrics, Tuning.of(config));
+    public static S3ObjectStore open(String key, S3Config config, MeterRegistry metrics)
+            throws IOException {
+        return open(key, config, metrics, Tuning.of(config));
     }
 
-    static S3ObjectStore open(S3Config config, MeterRegistry registry, Tuning tuning)
+    static S3ObjectStore open(String key, S3Config config, MeterRegistry registry, Tuning tuning)
             throws IOException {
         RequestMetrics metrics = new RequestMetrics(registry);
-        return connect(config, S3Endpoint.of(config), metrics, tuning, config.region().isEmpty());
+        S3Endpoint endpoint = S3Endpoint.of(key, config);
+        return connect(key, config, endpoint, metrics, tuning, config.region().isEmpty());
     }
 
     /**
@@ -72,12 +74,12 @@ public final class S3ObjectStore extends BucketStore {
      *
      * @throws IOException naming the key that is wrong
      */
-    public static void check(S3Config config) throws IOException {
-        S3Endpoint endpoint = S3Endpoint.of(config);
-        new RequestHeaders(config);
-        settings(config, Tuning.of(config));
+    public static void check(String key, S3Config config) throws IOException {
+        S3Endpoint endpoint = S3Endpoint.of(key, config);
+        new RequestHeaders(key, config);
+        settings(key, config, Tuning.of(config));
         RequestMetrics metrics = new RequestMetrics(new SimpleMeterRegistry());
-        S3Connection.open(config, endpoint, metrics, new S3Regions(), Bucket.SILENCE).close();
+        S3Connection.open(key, config, endpoint, metrics, new S3Regions(), Bucket.SILENCE).close();
     }
 
     /**
@@ -86,16 +88,18 @@ public final class S3ObjectStore extends BucketStore {
      * @param elsewhere whether it may be in another region than the endpoint says
      */
     private static S3ObjectStore connect(
+            String key,
             S3Config config,
             S3Endpoint endpoint,
             RequestMetrics metrics,
             Tuning tuning,
             boolean elsewhere)
             throws IOException {
-        RequestHeaders headers = new RequestHeaders(config);
-        BucketSettings settings = settings(config, tuning);
+        RequestHeaders headers = new RequestHeaders(key, config);
+        BucketSettings settings = settings(key, config, tuning);
         S3Regions regions = new S3Regions();
-        S3Client client = S3Connection.open(config, endpoint, metrics, regions, tuning.silence());
+        S3Client client =
+                S3Connection.open(key, config, endpoint, metrics, regions, tuning.silence());
         S3Bucket bucket = new S3Bucket(client, config.bucket(), endpoint.shown(), headers);
         S3ObjectStore store = new S3ObjectStore(bucket, settings, metrics);
         Optional<String> region;
@@ -116,14 +120,15 @@ public final class S3ObjectStore extends BucketStore {
             throw e;
         }
         LOG.info("the bucket {} is in the region {}", config.bucket(), region.get());
-        return connect(config, endpoint.in(region.get()), metrics, tuning, false);
+        return connect(key, config, endpoint.in(region.get()), metrics, tuning, false);
     }
 
-    private static BucketSettings settings(S3Config config, Tuning tuning) throws IOException {
+    private static BucketSettings settings(String key, S3Config config, Tuning tuning)
+            throws IOException {
         Duration first = config.retryBackoffInitial();
         Duration longest = config.retryBackoffMax();
         return new BucketSettings(
-                BucketSettings.prefix("storage.trace.s3.prefix", config.prefix()),
+                BucketSettings.prefix(key + ".prefix", config.prefix()),
                 config.retryMaxAttempts(),
                 new BackoffConfig(first, longest.compareTo(first) < 0 ? first : longest),
                 config.hedgeRequestsAt(),

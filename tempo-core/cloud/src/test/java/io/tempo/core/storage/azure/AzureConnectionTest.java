@@ -45,6 +45,7 @@ class AzureConnectionTest {
         String yaml =
                 "storage: {trace: {backend: azure, azure: {container_name: c, " + keys + "}}}";
         AzureObjectStore.open(
+                        "storage.trace.azure",
                         ConfigLoader.loadYaml("test.yaml", yaml).config().storage().trace().azure(),
                         new SimpleMeterRegistry(),
                         environment,
@@ -129,7 +130,7 @@ class AzureConnectionTest {
         "azurite:10000, http://azurite:10000/a"
     })
     void theAccountIsInTheHostNameExceptAtEmulators(String suffix, String url) throws IOException {
-        assertThat(AzureConnection.accountUrl("a", suffix)).isEqualTo(url);
+        assertThat(AzureConnection.accountUrl("storage.trace.azure", "a", suffix)).isEqualTo(url);
     }
 
     private static final class Ok extends HttpResponse {

@@ -44,6 +44,7 @@ class AzureObjectStoreTest extends BucketStoreContract {
 
     private ObjectStore open(String keys, Duration silence) throws IOException {
         return AzureObjectStore.open(
+                "storage.trace.azure",
                 config("azure", keys).azure(),
                 metrics,
                 Map.of(),

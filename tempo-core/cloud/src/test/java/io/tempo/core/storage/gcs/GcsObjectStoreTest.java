@@ -56,7 +56,7 @@ class GcsObjectStoreTest extends BucketStoreContract {
         // The chunk size is rounded up to one part.
         String keys = ", chunk_buffer_size: 200000, max_retries: 5, " + more;
         GcsConfig config = config("gcs", GcsTestServer.yaml(port, bucket) + keys).gcs();
-        return GcsObjectStore.open(config, metrics, credentials, NO_PAUSES, silence);
+        return GcsObjectStore.open("storage.trace.gcs", config, metrics, credentials, NO_PAUSES, silence);
     }
 
     @Test
@@ -166,13 +166,13 @@ class GcsObjectStoreTest extends BucketStoreContract {
         "storage-eu.p.googleapis.com/, https://storage-eu.p.googleapis.com/"
     })
     void endpointsAreUnderstood(String endpoint, String root) throws IOException {
-        assertThat(GcsConnection.rootUrl(endpoint)).isEqualTo(root);
+        assertThat(GcsConnection.rootUrl("storage.trace.gcs", endpoint)).isEqualTo(root);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"gs://bucket", "https://", "a b", "https://host?x=1", "://x"})
     void wrongEndpointsAreNamed(String endpoint) {
-        assertThatThrownBy(() -> GcsConnection.rootUrl(endpoint))
+        assertThatThrownBy(() -> GcsConnection.rootUrl("storage.trace.gcs", endpoint))
                 .isInstanceOf(IOException.class)
                 .hasMessageContainingAll("storage.trace.gcs.endpoint", endpoint);
     }

@@ -14,7 +14,7 @@ import java.net.URI;
 class S3EndpointTest {
 
     private static S3Endpoint of(String yaml) throws IOException {
-        return S3Endpoint.of(TestBucket.config("{bucket: b, " + yaml + "}"));
+        return S3Endpoint.of("storage.trace.s3", TestBucket.config("{bucket: b, " + yaml + "}"));
     }
 
     @ParameterizedTest

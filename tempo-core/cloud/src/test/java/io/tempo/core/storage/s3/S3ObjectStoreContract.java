@@ -163,6 +163,7 @@ abstract class S3ObjectStoreContract extends ObjectStoreContract {
         assertThatThrownBy(
                         () ->
                                 S3ObjectStore.open(
+                                        "storage.trace.s3",
                                         TestBucket.config(yaml), new SimpleMeterRegistry()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("s3://" + bucket + "/")

@@ -50,6 +50,7 @@ final class TestBucket {
                         String.join(", ", more));
         S3Config config = config(yaml);
         return S3ObjectStore.open(
+                "storage.trace.s3",
                 config,
                 metrics,
                 new S3ObjectStore.Tuning(new PartSizes(PART), LARGEST_COPY, silence));
