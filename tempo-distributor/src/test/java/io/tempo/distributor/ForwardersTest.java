@@ -140,8 +140,8 @@ class ForwardersTest {
             value = {
                 "otlpgrpc: {} | needs backend otlpgrpc, and otlpgrpc.endpoints",
                 "otlpgrpc: {endpoints: [collector]} | expected host:port, found 'collector'",
-                "otlpgrpc: {endpoints: ['localhost:1'], tls: {cert_file: no.pem}} | cert_file: no.pem:"
-                        + " there is no such file",
+                "otlpgrpc: {endpoints: ['localhost:1'], tls: {cert_file: no.pem}} | cert_file:"
+                        + " no.pem: there is no such file",
                 "otlpgrpc: {endpoints: ['localhost:1']}, filter: {traces: {span: [name]}} |"
                         + " filter.traces.span: expected a comparison"
             })

@@ -7,7 +7,6 @@ import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.client.WebClientBuilder;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpHeaders;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.RequestHeaders;
@@ -16,13 +15,13 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.common.SessionProtocol;
 
 import io.tempo.core.config.RemoteWriteConfig;
+import io.tempo.core.proxy.ForwardProxy;
 import io.tempo.core.tls.ClientTls;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.URI;
 import java.net.UnknownHostException;
@@ -68,7 +67,7 @@ final class HttpPoster implements AutoCloseable {
             throws IOException {
         this.timeout = timeout;
         serverName = tls.map(RemoteWriteConfig.Tls::serverName).orElse("");
-        proxy = ForwardProxy.of(key, proxyConfig, url, System.getenv());
+        proxy = proxy(key, proxyConfig, url).filter(p -> p.isFor(url.host(), url.port()));
         ClientFactoryBuilder builder =
                 ClientFactory.builder().connectTimeout(CONNECT_TIMEOUT).idleTimeout(IDLE);
         if (tls.isPresent()) {
@@ -80,22 +79,31 @@ final class HttpPoster implements AutoCloseable {
         forwarding =
                 proxy.filter(
                                 through ->
-                                        !through.socks()
-                                                && !through.url().isTls()
+                                        through.protocol() == ForwardProxy.Protocol.HTTP
                                                 && !url.isTls()
                                                 && !url.host().contains("_"))
                         .map(HttpPoster::forwardingClient)
                         .orElse(null);
     }
 
+    private static Optional<ForwardProxy> proxy(
+            String key, RemoteWriteConfig.Proxy config, ReceiverUrl url) throws IOException {
+        if (!config.proxyFromEnvironment()) {
+            return ForwardProxy.parse(
+                    key + ".proxy_url", config.proxyUrl().value(), config.noProxy());
+        }
+        if (config.proxyUrl().isSet() || !config.noProxy().isEmpty()) {
+            throw new IOException(
+                    key + ": proxy_from_environment cannot be combined with proxy_url or no_proxy");
+        }
+        return ForwardProxy.ofEnvironment(System.getenv(), url.isTls());
+    }
+
     private static HttpClient forwardingClient(ForwardProxy proxy) {
         return HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(CONNECT_TIMEOUT)
-                .proxy(
-                        ProxySelector.of(
-                                InetSocketAddress.createUnresolved(
-                                        proxy.url().host(), proxy.url().port())))
+                .proxy(ProxySelector.of(proxy.address()))
                 .build();
     }
 
@@ -148,12 +156,8 @@ final class HttpPoster implements AutoCloseable {
             request.timeout(timeout);
         }
         headers.forEach((name, value) -> request.header(name.toString(), value));
-        proxy.flatMap(through -> through.url().user())
-                .ifPresent(
-                        user ->
-                                request.header(
-                                        HttpHeaderNames.PROXY_AUTHORIZATION.toString(),
-                                        RequestAuthenticators.basic(user)));
+        proxy.flatMap(ForwardProxy::authorization)
+                .ifPresent(login -> request.header("proxy-authorization", login));
         try {
             HttpResponse<byte[]> response =
                     forwarding.send(

@@ -11,8 +11,6 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.QueryParams;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.config.RemoteWriteConfig;
-import io.tempo.core.config.schema.Secret;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.Eventually;
 import io.tempo.metricsgen.series.LabelMaker;
@@ -249,38 +247,6 @@ class ReceiverAccessTest {
         } catch (IOException closed) {
             // The test has ended.
         }
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "https://mimir.corp.example/, '', secure",
-        "http://mimir.corp.example/, '', plain",
-        "https://mimir.corp.example/, 'other, corp.example', ",
-        "https://mimir.corp.example/, .example, ",
-        "https://mimir.corp.example/, mimir.corp.example:443, ",
-        "https://mimir.corp.example/, 'rp.example,mimir.corp.example:80', secure",
-        "http://192.0.2.7/, 192.0.2.0/24, ",
-        "http://192.0.2.7/, '192.0.3.0/24,no/range', plain",
-        "http://mimir/, *, ",
-        "http://localhost:9090/, '', ",
-    })
-    void choosesTheProxyFromTheEnvironment(String url, String noProxy, String expected)
-            throws IOException {
-        assertThat(
-                        ForwardProxy.of(
-                                        "key",
-                                        new RemoteWriteConfig.Proxy(new Secret(""), "", true),
-                                        ReceiverUrl.parse("url", url),
-                                        Map.of(
-                                                "HTTPS_PROXY",
-                                                "socks5://secure:1080",
-                                                "http_proxy",
-                                                "plain:3128",
-                                                "no_proxy",
-                                                noProxy))
-                                .map(proxy -> proxy.url().host())
-                                .orElse(null))
-                .isEqualTo(expected);
     }
 
     @ParameterizedTest

@@ -2,13 +2,16 @@ package io.tempo.blockbuilder;
 
 import static io.tempo.blockbuilder.SpanLogKit.span;
 import static io.tempo.blockbuilder.SpanLogKit.value;
+
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.s3.S3ObjectStore;
 import io.tempo.core.testing.S3TestServer;
+
 import org.junit.jupiter.api.Test;
 
 class BucketBlocksTest {
@@ -27,11 +30,14 @@ class BucketBlocksTest {
                                 + S3TestServer.yaml(server.port(), server.newBucket())
                                 + "}}");
         S3ObjectStore bucket =
-                S3ObjectStore.open("storage.trace.s3", storage.storage().trace().s3(), new SimpleMeterRegistry());
+                S3ObjectStore.open(
+                        "storage.trace.s3",
+                        storage.storage().trace().s3(),
+                        new SimpleMeterRegistry());
         try (SpanLogKit log = SpanLogKit.topic("bucket", 1);
                 BlockStore store = TestBuilder.store(bucket)) {
             for (int i = 0; i < 100; i++) {
-                long time = T0 + i * 200;
+                long time = T0 + i * 200L;
                 log.write(0, "tenant-" + i % 7, time, value(span(i % 20, i, time)));
             }
             log.flush();

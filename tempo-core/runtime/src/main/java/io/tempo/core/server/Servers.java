@@ -42,8 +42,8 @@ public final class Servers {
             Math.clamp(Runtime.getRuntime().maxMemory() >> 16, 1_000, Integer.MAX_VALUE);
 
     /**
-     * Of all headers of a request. Grafana sends two tokens of single sign-on, which list the user's
-     * groups and may have 64 KiB each, and proxies add their cookies.
+     * Of all headers of a request. Grafana sends two tokens of single sign-on, which list the
+     * user's groups and may have 64 KiB each, and proxies add their cookies.
      */
     private static final int MAX_HEADER_BYTES = 256 << 10;
 

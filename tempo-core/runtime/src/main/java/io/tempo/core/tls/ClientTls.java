@@ -45,7 +45,12 @@ public record ClientTls(
     /** From Tempo's {@code tls_*} keys. */
     public static ClientTls of(String block, ClientTlsConfig tls) throws IOException {
         return new ClientTls(
-                identity(block, "tls_cert_path", tls.tlsCertPath(), "tls_key_path", tls.tlsKeyPath()),
+                identity(
+                        block,
+                        "tls_cert_path",
+                        tls.tlsCertPath(),
+                        "tls_key_path",
+                        tls.tlsKeyPath()),
                 authorities(block + ".tls_ca_path", tls.tlsCaPath(), tls.tlsInsecureSkipVerify()),
                 tls.tlsInsecureSkipVerify(),
                 tls.tlsServerName(),

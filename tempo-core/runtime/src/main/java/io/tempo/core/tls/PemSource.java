@@ -146,7 +146,9 @@ public record PemSource(String name, String pem) {
     public List<X509Certificate> certificates() throws IOException {
         try {
             List<X509Certificate> certificates =
-                    CertificateFactory.getInstance("X.509").generateCertificates(withoutKeys()).stream()
+                    CertificateFactory.getInstance("X.509")
+                            .generateCertificates(withoutKeys())
+                            .stream()
                             .map(X509Certificate.class::cast)
                             .toList();
             if (!certificates.isEmpty()) {

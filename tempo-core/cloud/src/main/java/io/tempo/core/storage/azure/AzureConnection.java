@@ -18,6 +18,7 @@ import com.azure.storage.common.StorageSharedKeyCredential;
 import com.azure.storage.common.policy.RequestRetryOptions;
 
 import io.tempo.core.config.AzureConfig;
+import io.tempo.core.proxy.HttpProxies;
 import io.tempo.core.storage.bucket.RequestMetrics;
 
 import reactor.core.publisher.Mono;
@@ -54,8 +55,8 @@ final class AzureConnection {
     /**
      * @param silence how long the server may send nothing
      */
-    static HttpClient http(Duration silence) {
-        return new JdkHttpClientBuilder()
+    static HttpClient http(HttpProxies proxies, Duration silence) {
+        return new JdkHttpClientBuilder(proxies.newClient())
                 .executor(Executors.newVirtualThreadPerTaskExecutor())
                 .connectionTimeout(CONNECT_TIMEOUT)
                 .writeTimeout(silence.multipliedBy(2))

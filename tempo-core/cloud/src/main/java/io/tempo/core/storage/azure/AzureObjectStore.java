@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.AzureConfig;
 import io.tempo.core.config.BackoffConfig;
+import io.tempo.core.proxy.HttpProxies;
 import io.tempo.core.storage.bucket.Bucket;
 import io.tempo.core.storage.bucket.BucketSettings;
 import io.tempo.core.storage.bucket.BucketStore;
@@ -36,8 +37,7 @@ public final class AzureObjectStore extends BucketStore {
      */
     public static AzureObjectStore open(String key, AzureConfig config, MeterRegistry metrics)
             throws IOException {
-        return open(
-                key, config, metrics, System.getenv(), AzureConnection.http(Bucket.SILENCE), BACKOFF);
+        return open(key, config, metrics, System.getenv(), http(), BACKOFF);
     }
 
     /**
@@ -70,8 +70,12 @@ public final class AzureObjectStore extends BucketStore {
                 key,
                 config,
                 System.getenv(),
-                AzureConnection.http(Bucket.SILENCE),
+                http(),
                 new RequestMetrics(new SimpleMeterRegistry()));
+    }
+
+    private static HttpClient http() {
+        return AzureConnection.http(HttpProxies.ofEnvironment(System.getenv()), Bucket.SILENCE);
     }
 
     private static BucketSettings settings(String key, AzureConfig config, BackoffConfig backoff)

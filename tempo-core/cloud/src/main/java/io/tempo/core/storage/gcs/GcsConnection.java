@@ -7,16 +7,26 @@ import com.google.api.client.util.SslUtils;
 import com.google.api.services.storage.Storage;
 import com.google.api.services.storage.StorageScopes;
 import com.google.auth.http.HttpCredentialsAdapter;
+import com.google.auth.http.HttpTransportFactory;
 import com.google.auth.oauth2.GoogleCredentials;
 
 import io.tempo.core.config.GcsConfig;
+import io.tempo.core.proxy.ForwardProxy;
+import io.tempo.core.proxy.HttpProxies;
 import io.tempo.core.storage.bucket.RequestMetrics;
 
 import org.apache.http.HttpRequestInterceptor;
 import org.apache.http.HttpResponseInterceptor;
+import org.apache.http.auth.AuthScope;
+import org.apache.http.auth.UsernamePasswordCredentials;
+import org.apache.http.client.CredentialsProvider;
+import org.apache.http.client.protocol.HttpClientContext;
+import org.apache.http.conn.routing.RouteInfo;
 import org.apache.http.conn.ssl.NoopHostnameVerifier;
 import org.apache.http.conn.ssl.SSLConnectionSocketFactory;
 import org.apache.http.impl.client.HttpClientBuilder;
+import org.apache.http.impl.client.SystemDefaultCredentialsProvider;
+import org.apache.http.impl.conn.SystemDefaultRoutePlanner;
 import org.apache.http.protocol.HttpCoreContext;
 
 import java.io.IOException;
@@ -44,6 +54,7 @@ final class GcsConnection {
             String key,
             GcsConfig config,
             GoogleCredentials credentials,
+            HttpProxies proxies,
             RequestMetrics metrics,
             Duration silence)
             throws IOException {
@@ -54,7 +65,7 @@ final class GcsConnection {
                         : new HttpCredentialsAdapter(
                                 credentials.createScoped(StorageScopes.CLOUD_PLATFORM));
         return new Storage.Builder(
-                        transport(config.insecure(), metrics),
+                        transport(config.insecure(), proxies, metrics),
                         GsonFactory.getDefaultInstance(),
                         request -> {
                             configure(request, silence);
@@ -77,8 +88,37 @@ final class GcsConnection {
                 .setLoggingEnabled(false);
     }
 
-    private static ApacheHttpTransport transport(boolean insecure, RequestMetrics metrics)
-            throws IOException {
+    /** The transport of requests for tokens. */
+    static HttpTransportFactory tokenTransport(HttpProxies proxies) {
+        ApacheHttpTransport transport = new ApacheHttpTransport(client(proxies).build());
+        return () -> transport;
+    }
+
+    private static HttpClientBuilder client(HttpProxies proxies) {
+        CredentialsProvider logins = new SystemDefaultCredentialsProvider();
+        for (ForwardProxy proxy : proxies.withLogin()) {
+            logins.setCredentials(
+                    new AuthScope(proxy.host(), proxy.port()),
+                    new UsernamePasswordCredentials(proxy.user(), proxy.password()));
+        }
+        // Only a tunnel can wait for the proxy's challenge: a body cannot be sent twice.
+        HttpRequestInterceptor login =
+                (request, context) -> {
+                    RouteInfo route = HttpClientContext.adapt(context).getHttpRoute();
+                    if (route.getProxyHost() != null && !route.isTunnelled()) {
+                        proxies.plainAuthorization()
+                                .ifPresent(
+                                        value -> request.setHeader("Proxy-Authorization", value));
+                    }
+                };
+        return ApacheHttpTransport.newDefaultHttpClientBuilder()
+                .setRoutePlanner(new SystemDefaultRoutePlanner(proxies))
+                .setDefaultCredentialsProvider(logins)
+                .addInterceptorLast(login);
+    }
+
+    private static ApacheHttpTransport transport(
+            boolean insecure, HttpProxies proxies, RequestMetrics metrics) throws IOException {
         HttpRequestInterceptor sent =
                 (_, context) -> context.setAttribute(BEGAN, System.nanoTime());
         HttpResponseInterceptor answered =
@@ -91,7 +131,7 @@ final class GcsConnection {
                                 response.getStatusLine().getStatusCode(),
                                 (Long) context.getAttribute(BEGAN));
         HttpClientBuilder http =
-                ApacheHttpTransport.newDefaultHttpClientBuilder()
+                client(proxies)
                         .setMaxConnTotal(MAX_CONNECTIONS)
                         .setMaxConnPerRoute(MAX_CONNECTIONS)
                         .disableContentCompression()
@@ -131,7 +171,8 @@ final class GcsConnection {
             malformed = e;
         }
         throw new IOException(
-                key + ".endpoint: expected a URL such as"
+                key
+                        + ".endpoint: expected a URL such as"
                         + " https://storage.googleapis.com/storage/v1/, found '"
                         + endpoint
                         + "'",

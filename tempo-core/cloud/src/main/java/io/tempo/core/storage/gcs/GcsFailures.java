@@ -3,6 +3,7 @@ package io.tempo.core.storage.gcs;
 import com.google.api.client.googleapis.json.GoogleJsonResponseException;
 import com.google.api.client.http.HttpResponseException;
 import com.google.auth.Retryable;
+import com.google.common.base.Throwables;
 
 import io.tempo.core.storage.bucket.BucketException;
 import io.tempo.core.storage.bucket.BucketException.Kind;
@@ -32,8 +33,9 @@ final class GcsFailures {
         } catch (IOException e) {
             // Only failures of credentials say whether they are worth a retry.
             boolean lasting = e instanceof Retryable credentials && !credentials.isRetryable();
-            throw new BucketException(
-                    lasting ? Kind.OTHER : Kind.TRANSIENT, oneLine(e.getMessage()), e);
+            String reason =
+                    e.getMessage() == null ? Throwables.getRootCause(e).toString() : e.getMessage();
+            throw new BucketException(lasting ? Kind.OTHER : Kind.TRANSIENT, oneLine(reason), e);
         } catch (IllegalArgumentException e) {
             // The client's parser throws this for an empty body and for JSON of another shape.
             throw new BucketException(

@@ -5,6 +5,7 @@ import com.google.auth.oauth2.GoogleCredentials;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.GcsConfig;
+import io.tempo.core.proxy.HttpProxies;
 import io.tempo.core.storage.bucket.Bucket;
 import io.tempo.core.storage.bucket.BucketSettings;
 import io.tempo.core.storage.bucket.BucketStore;
@@ -34,10 +35,12 @@ public final class GcsObjectStore extends BucketStore {
      * @param key of the block, for errors: {@code storage.trace.gcs}
      * @throws IOException naming the key that is wrong, or the bucket and the server's response
      */
-    public static GcsObjectStore open(String key, GcsConfig config, MeterRegistry metrics) throws IOException {
+    public static GcsObjectStore open(String key, GcsConfig config, MeterRegistry metrics)
+            throws IOException {
         check(key, config);
-        GoogleCredentials credentials = config.insecure() ? null : defaultCredentials(key);
-        return open(key, config, metrics, credentials, BACKOFF, Bucket.SILENCE);
+        HttpProxies proxies = HttpProxies.ofEnvironment(System.getenv());
+        GoogleCredentials credentials = config.insecure() ? null : defaultCredentials(key, proxies);
+        return open(key, config, metrics, credentials, proxies, BACKOFF, Bucket.SILENCE);
     }
 
     /**
@@ -49,13 +52,16 @@ public final class GcsObjectStore extends BucketStore {
             GcsConfig config,
             MeterRegistry registry,
             GoogleCredentials credentials,
+            HttpProxies proxies,
             BackoffConfig backoff,
             Duration silence)
             throws IOException {
         BucketSettings settings = settings(key, config, backoff);
         RequestMetrics metrics = new RequestMetrics(registry);
         GcsBucket bucket =
-                new GcsBucket(GcsConnection.open(key, config, credentials, metrics, silence), config);
+                new GcsBucket(
+                        GcsConnection.open(key, config, credentials, proxies, metrics, silence),
+                        config);
         GcsObjectStore store = new GcsObjectStore(bucket, settings, metrics);
         store.checkAccessOrClose();
         return store;
@@ -71,12 +77,14 @@ public final class GcsObjectStore extends BucketStore {
         settings(key, config, BACKOFF);
     }
 
-    private static GoogleCredentials defaultCredentials(String key) throws IOException {
+    private static GoogleCredentials defaultCredentials(String key, HttpProxies proxies)
+            throws IOException {
         try {
-            return GoogleCredentials.getApplicationDefault();
+            return GoogleCredentials.getApplicationDefault(GcsConnection.tokenTransport(proxies));
         } catch (IOException | IllegalArgumentException e) {
             throw new IOException(
-                    key + ": no usable credentials; use workload identity, or set"
+                    key
+                            + ": no usable credentials; use workload identity, or set"
                             + " GOOGLE_APPLICATION_CREDENTIALS to a key file: "
                             + String.valueOf(e.getMessage()).lines().findFirst().orElse(""),
                     e);

@@ -1,9 +1,15 @@
 package io.tempo.core.storage.s3;
 
 import io.tempo.core.config.S3Config;
+import io.tempo.core.proxy.ForwardProxy;
+import io.tempo.core.proxy.HttpProxies;
 import io.tempo.core.storage.bucket.RequestMetrics;
 import io.tempo.core.tls.ClientTls;
 
+import org.apache.hc.client5.http.auth.AuthScope;
+import org.apache.hc.client5.http.auth.UsernamePasswordCredentials;
+import org.apache.hc.client5.http.impl.auth.BasicCredentialsProvider;
+import org.apache.hc.client5.http.impl.routing.SystemDefaultRoutePlanner;
 import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
 import org.apache.hc.client5.http.ssl.HostnameVerificationPolicy;
 import org.apache.hc.client5.http.ssl.HttpsSupport;
@@ -27,6 +33,7 @@ import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
 import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
@@ -115,6 +122,10 @@ final class S3Connection {
                         .connectionAcquisitionTimeout(ACQUIRE_TIMEOUT)
                         .socketTimeout(silence)
                         .tcpKeepAlive(true);
+        HttpProxies proxies = HttpProxies.ofEnvironment(System.getenv());
+        if (proxies.hasProxy(!config.insecure())) {
+            goThrough(proxies, builder);
+        }
         if (!config.insecure()) {
             ClientTls tls = ClientTls.of(key, config.tls());
             if (!tls.equals(ClientTls.DEFAULT)) {
@@ -122,6 +133,23 @@ final class S3Connection {
             }
         }
         return builder.build();
+    }
+
+    /** The SDK itself reads only {@code HTTP_PROXY}, and no ranges in {@code NO_PROXY}. */
+    private static void goThrough(HttpProxies proxies, Apache5HttpClient.Builder client) {
+        BasicCredentialsProvider logins = new BasicCredentialsProvider();
+        for (ForwardProxy proxy : proxies.withLogin()) {
+            logins.setCredentials(
+                    new AuthScope(proxy.host(), proxy.port()),
+                    new UsernamePasswordCredentials(proxy.user(), proxy.password().toCharArray()));
+        }
+        client.proxyConfiguration(
+                        ProxyConfiguration.builder()
+                                .useEnvironmentVariableValues(false)
+                                .useSystemPropertyValues(false)
+                                .build())
+                .httpRoutePlanner(new SystemDefaultRoutePlanner(proxies))
+                .credentialsProvider(logins);
     }
 
     private static TlsSocketStrategy strategy(ClientTls tls) throws IOException {

@@ -48,7 +48,7 @@ class AzureObjectStoreTest extends BucketStoreContract {
                 config("azure", keys).azure(),
                 metrics,
                 Map.of(),
-                AzureConnection.http(silence),
+                AzureConnection.http(proxies, silence),
                 NO_PAUSES);
     }
 

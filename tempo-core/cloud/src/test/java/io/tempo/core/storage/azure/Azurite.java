@@ -6,10 +6,12 @@ import com.azure.storage.blob.BlobContainerClientBuilder;
 import com.azure.storage.blob.BlobServiceVersion;
 import com.azure.storage.common.StorageSharedKeyCredential;
 
+import io.tempo.core.proxy.HttpProxies;
 import io.tempo.core.storage.bucket.Bucket;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -85,7 +87,8 @@ public final class Azurite {
                 .containerName(name)
                 .credential(new StorageSharedKeyCredential(ACCOUNT, KEY))
                 .serviceVersion(BlobServiceVersion.V2023_11_03)
-                .httpClient(AzureConnection.http(Bucket.SILENCE))
+                .httpClient(
+                        AzureConnection.http(HttpProxies.ofEnvironment(Map.of()), Bucket.SILENCE))
                 .buildClient()
                 .create();
         return name;

@@ -8,6 +8,8 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.StorageConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.proxy.ForwardProxy;
+import io.tempo.core.proxy.HttpProxies;
 import io.tempo.core.storage.ForbiddenObjectException;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
@@ -33,6 +35,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -58,6 +61,9 @@ public abstract class BucketStoreContract extends ObjectStoreContract {
 
     /** The proxy between a store and the server; null until a test asks for it. */
     protected S3Faults faults;
+
+    /** The forward proxies that stores are opened with. */
+    protected HttpProxies proxies = HttpProxies.ofEnvironment(Map.of());
 
     /** The port of the server on 127.0.0.1. */
     protected abstract int port() throws IOException;
@@ -132,6 +138,29 @@ public abstract class BucketStoreContract extends ObjectStoreContract {
         store.rename(key, key + "2");
         assertThat(store.list("t!*'()/")).extracting(ObjectInfo::key).containsExactly(key + "2");
         assertThat(store.get(key + "2")).hasSize(PART + 1);
+    }
+
+    @Test
+    void goesThroughAProxyWithALogin() throws IOException {
+        faults = new S3Faults(port());
+        faults.refuse(
+                r ->
+                        r.header("Proxy-Authorization").equals(Optional.of("Basic bWU6cHc="))
+                                ? Optional.empty()
+                                : Optional.of(
+                                        new S3Faults.Refusal(
+                                                "407 Proxy Authentication Required",
+                                                "Proxy-Authenticate: Basic realm=\"proxy\"",
+                                                "")));
+        String url = "http://me:pw@127.0.0.1:" + faults.port();
+        proxies = new HttpProxies(ForwardProxy.parse("proxy", url, ""), Optional.empty());
+        try (ObjectStore behind = open(port(), PATIENCE, "")) {
+            behind.put("t/x", bytes("content"));
+            assertThat(behind.get("t/x")).isEqualTo(bytes("content"));
+        }
+        assertThat(faults.requests())
+                .allMatch(request -> request.path().startsWith("http://127.0.0.1:"))
+                .anyMatch(request -> request.body().length > 0);
     }
 
     @Test

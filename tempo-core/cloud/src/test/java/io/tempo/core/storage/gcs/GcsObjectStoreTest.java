@@ -56,7 +56,8 @@ class GcsObjectStoreTest extends BucketStoreContract {
         // The chunk size is rounded up to one part.
         String keys = ", chunk_buffer_size: 200000, max_retries: 5, " + more;
         GcsConfig config = config("gcs", GcsTestServer.yaml(port, bucket) + keys).gcs();
-        return GcsObjectStore.open("storage.trace.gcs", config, metrics, credentials, NO_PAUSES, silence);
+        return GcsObjectStore.open(
+                "storage.trace.gcs", config, metrics, credentials, proxies, NO_PAUSES, silence);
     }
 
     @Test

@@ -73,7 +73,8 @@ class S3TlsTest {
                                 String.join(", ", tls))
                         .replace("insecure: true", "insecure: false");
         try (S3ObjectStore store =
-                S3ObjectStore.open("storage.trace.s3", TestBucket.config(yaml), new SimpleMeterRegistry())) {
+                S3ObjectStore.open(
+                        "storage.trace.s3", TestBucket.config(yaml), new SimpleMeterRegistry())) {
             store.put("t/x", new byte[10]);
             assertThat(store.get("t/x")).hasSize(10);
         }
