@@ -214,6 +214,7 @@ record QueryOutline(String text, List<String> stages, List<String> conditions) {
             case FieldExpression.UnaryOperation operation -> conditions.add(operation.text());
             case FieldExpression.Exists exists -> conditions.add(exists.text());
             case FieldExpression.NotExists exists -> conditions.add(exists.text());
+            case FieldExpression.Words words -> conditions.add(words.text());
             case FieldExpression.Field field -> conditions.add(field.text());
         }
     }

@@ -166,6 +166,11 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
             }
 
             @Override
+            public boolean needsAttributes() {
+                return search.readsAllAttributes();
+            }
+
+            @Override
             public boolean isPast(long endNanos) {
                 return !top.mayGainFrom(endNanos);
             }

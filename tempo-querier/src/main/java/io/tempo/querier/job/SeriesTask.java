@@ -57,7 +57,7 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
             @Override
             public boolean needsAttributes() {
-                return plan.comparesAttributes();
+                return plan.readsAllAttributes();
             }
 
             @Override

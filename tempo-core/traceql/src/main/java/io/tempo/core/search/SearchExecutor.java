@@ -37,6 +37,11 @@ public final class SearchExecutor implements TraceSearch {
     }
 
     @Override
+    public boolean readsAllAttributes() {
+        return plan.readsAllAttributes();
+    }
+
+    @Override
     public void evaluate(
             TraceTable table, SearchRequest request, TopTraces result, SearchStats stats) {
         if (!plan.isConstantFalse()) {

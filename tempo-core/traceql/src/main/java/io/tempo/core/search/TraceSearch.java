@@ -15,4 +15,9 @@ public interface TraceSearch {
      * @throws java.util.concurrent.CancellationException if the request is cancelled
      */
     void evaluate(TraceTable table, SearchRequest request, TopTraces result, SearchStats stats);
+
+    /** Whether it reads all attributes of a table, and not only some columns. */
+    default boolean readsAllAttributes() {
+        return false;
+    }
 }

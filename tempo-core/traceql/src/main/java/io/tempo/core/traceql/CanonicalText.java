@@ -8,6 +8,7 @@ import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.FieldExpression.Words;
 import io.tempo.core.traceql.MetricsExpression.MetricsConstant;
 import io.tempo.core.traceql.MetricsExpression.MetricsOperation;
 import io.tempo.core.traceql.MetricsExpression.MetricsQuery;
@@ -309,13 +310,18 @@ final class CanonicalText {
                 operand(notExists.operand());
                 out.append(" = nil");
             }
+            case Words words -> {
+                out.append(Words.NAME).append('(');
+                string(words.words().source());
+                out.append(')');
+            }
             case Attribute attribute -> attribute(attribute);
             case IntrinsicField field -> out.append(field.intrinsic().text());
         }
     }
 
     private void operand(FieldExpression operand) {
-        if (operand instanceof Literal || operand instanceof Field) {
+        if (operand instanceof Literal || operand instanceof Field || operand instanceof Words) {
             field(operand);
         } else {
             parenthesised(operand);

@@ -7,6 +7,7 @@ public sealed interface FieldExpression
                 FieldExpression.Literal,
                 FieldExpression.Exists,
                 FieldExpression.NotExists,
+                FieldExpression.Words,
                 FieldExpression.Field {
 
     /** Where it starts; for a binary operation, where its operator stands. */
@@ -38,6 +39,16 @@ public sealed interface FieldExpression
 
     /** {@code x = nil}. */
     record NotExists(FieldExpression operand, Position at) implements FieldExpression {}
+
+    /**
+     * {@code words("…")}: true for the spans that have the most of the words, in a trace that has
+     * all of them.
+     */
+    record Words(SearchWords words, Position at) implements FieldExpression {
+
+        /** The function's name. */
+        public static final String NAME = "words";
+    }
 
     /** Something that a span has: an attribute or an intrinsic. */
     sealed interface Field extends FieldExpression permits Attribute, IntrinsicField {}

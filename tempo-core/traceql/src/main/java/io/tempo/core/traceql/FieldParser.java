@@ -7,6 +7,7 @@ import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.FieldExpression.Words;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -199,6 +200,9 @@ final class FieldParser {
             return nilOnTheLeft();
         }
         cursor.setHeight(1, token.at());
+        if (token.type() == Token.Type.IDENTIFIER && token.text().equals(Words.NAME)) {
+            return words();
+        }
         Optional<Static> literal = literal();
         if (literal.isPresent()) {
             return new Literal(literal.get(), token.at());
@@ -220,6 +224,22 @@ final class FieldParser {
             case SYMBOL, STRING, INT, FLOAT, DURATION, ERROR, END ->
                     throw cursor.unexpected("a value, an attribute or an intrinsic");
         };
+    }
+
+    private Words words() {
+        Token name = cursor.next();
+        cursor.expect("(", "after 'words'");
+        Token argument = cursor.peek();
+        if (!(argument.value() instanceof Static.StringValue(String text))) {
+            throw cursor.unexpected("a string, as in words(\"payment timeout\")");
+        }
+        cursor.next();
+        cursor.expect(")", "to close words(), which takes all words in one string");
+        try {
+            return new Words(SearchWords.of(text), name.at());
+        } catch (IllegalArgumentException e) {
+            throw cursor.error(argument, e.getMessage());
+        }
     }
 
     private FieldExpression prefix(UnaryOperator operator, int operandLevel) {

@@ -6,6 +6,7 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.FieldExpression.Words;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 
 import java.util.ArrayList;
@@ -134,7 +135,7 @@ public record TagQuery(Optional<SpansetFilter> filter, List<List<FieldExpression
 
     private static boolean compares(FieldExpression expression) {
         return switch (expression) {
-            case Exists _, NotExists _ -> true;
+            case Exists _, NotExists _, Words _ -> true;
             case Literal _, Field _ -> false;
             case UnaryOperation operation -> compares(operation.operand());
             case BinaryOperation operation ->

@@ -6,6 +6,7 @@ import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.FieldExpression.Words;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 
 import java.util.List;
@@ -60,6 +61,7 @@ public final class TraceFilterQuery {
             case NotExists notExists -> needsOtherSpans(notExists.operand());
             case IntrinsicField(Intrinsic intrinsic, _) -> needsTrace(intrinsic);
             case FieldExpression.Attribute attribute -> attribute.parent();
+            case Words words -> words.words().count() > 1;
             case Literal _ -> false;
         };
     }
@@ -79,6 +81,13 @@ public final class TraceFilterQuery {
                             "intrinsic is not supported by this filter: \""
                                     + intrinsic.text()
                                     + "\"");
+                }
+            }
+            case Words words -> {
+                if (needsOtherSpans(words)) {
+                    throw invalid(
+                            "words() takes only one word or phrase here; join several words()"
+                                    + " with &&");
                 }
             }
             case Literal _, FieldExpression.Attribute _ -> {}

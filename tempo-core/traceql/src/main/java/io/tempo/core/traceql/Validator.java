@@ -9,6 +9,7 @@ import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.FieldExpression.Words;
 import io.tempo.core.traceql.MetricsExpression.MetricsConstant;
 import io.tempo.core.traceql.MetricsExpression.MetricsOperation;
 import io.tempo.core.traceql.MetricsExpression.MetricsQuery;
@@ -93,7 +94,8 @@ final class Validator {
                     "a span filter must be true or false, this is "
                             + name(type)
                             + ": "
-                            + filter.text());
+                            + filter.text()
+                            + (type == StaticType.STRING ? "; words(\"…\") searches for text" : ""));
         }
     }
 
@@ -152,6 +154,7 @@ final class Validator {
         return switch (expression) {
             case Literal literal -> literal.value().type();
             case Attribute _ -> StaticType.ATTRIBUTE;
+            case Words _ -> StaticType.BOOLEAN;
             case IntrinsicField(Intrinsic intrinsic, Position at) -> {
                 if (intrinsic == Intrinsic.PARENT) {
                     throw new TraceQlException(
@@ -256,7 +259,7 @@ final class Validator {
     /** Whether the expression depends on the span. */
     private static boolean readsSpan(FieldExpression expression) {
         return switch (expression) {
-            case Field _ -> true;
+            case Field _, Words _ -> true;
             case Literal _ -> false;
             case Exists exists -> readsSpan(exists.operand());
             case NotExists notExists -> readsSpan(notExists.operand());

@@ -150,7 +150,7 @@ public final class NaiveEvaluator {
         return switch (e) {
             case Attribute a -> a.scope() == scope;
             case IntrinsicField i -> i.intrinsic().text().startsWith(scope.word() + ":");
-            case Literal l -> false;
+            case Literal _, FieldExpression.Words _ -> false;
             case UnaryOperation u -> mentions(u.operand(), scope);
             case Exists x -> mentions(x.operand(), scope);
             case NotExists x -> mentions(x.operand(), scope);
@@ -186,6 +186,7 @@ public final class NaiveEvaluator {
         }
         return switch (e) {
             case Literal l -> literal(l.value());
+            case FieldExpression.Words w -> throw new IllegalArgumentException("needs the trace");
             case Attribute a -> scalar(attribute(a, span));
             case IntrinsicField i -> intrinsic(i, span);
             case UnaryOperation u -> {

@@ -9,10 +9,12 @@ import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.FieldExpression.Words;
 import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.ScalarExpression;
+import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.SpansetExpression;
 import io.tempo.core.traceql.Stage;
 
@@ -20,6 +22,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -54,6 +57,7 @@ final class DisplayedFields {
     private final CompiledRegexes regexes;
     private final Map<Field, List<FieldTest.Comparison>> comparisons = new LinkedHashMap<>();
     private final Set<Field> entirely = new HashSet<>();
+    private final Set<SearchWords> words = new LinkedHashSet<>();
     private boolean names;
 
     private DisplayedFields(CompiledRegexes regexes) {
@@ -76,6 +80,11 @@ final class DisplayedFields {
         return List.copyOf(comparisons.keySet());
     }
 
+    /** The arguments of {@code words()}; a span shows the field in which it has them. */
+    Set<SearchWords> words() {
+        return words;
+    }
+
     List<Shown> shown() {
         List<Shown> shown = new ArrayList<>();
         comparisons.forEach(
@@ -92,7 +101,7 @@ final class DisplayedFields {
         return shown;
     }
 
-    private static String key(Field field) {
+    static String key(Field field) {
         return switch (field) {
             case Attribute attribute ->
                     attribute.parent() ? "parent." + attribute.name() : attribute.name();
@@ -144,6 +153,10 @@ final class DisplayedFields {
         switch (expression) {
             case Literal literal -> {}
             case Field field -> show(field);
+            case Words search -> {
+                names = true;
+                words.add(search.words());
+            }
             case UnaryOperation unary -> visit(unary.operand());
             case Exists exists -> visit(exists.operand());
             case NotExists not -> {

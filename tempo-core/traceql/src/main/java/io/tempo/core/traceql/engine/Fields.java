@@ -7,6 +7,7 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.FieldExpression.Words;
 
 /** Which fields an expression mentions. */
 final class Fields {
@@ -16,7 +17,7 @@ final class Fields {
     /** Whether a field of the level is mentioned. */
     static boolean mentions(FieldExpression expression, Level level) {
         return switch (expression) {
-            case Literal literal -> false;
+            case Literal _, Words _ -> false;
             case Field field -> Column.of(field).level() == level;
             case UnaryOperation unary -> mentions(unary.operand(), level);
             case Exists exists -> mentions(exists.operand(), level);

@@ -1,6 +1,7 @@
 package io.tempo.core.traceql.engine;
 
 import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.SearchWords;
 
 /**
  * A boolean expression bound to a table, evaluated on many spans at once: it takes a set of spans
@@ -169,6 +170,29 @@ abstract class Predicate {
         @Override
         int cost() {
             return operand.cost() + 1;
+        }
+    }
+
+    /** {@code words("…")}. */
+    static final class HasWords extends Predicate {
+        private final TableContext context;
+        private final SearchWords words;
+
+        HasWords(TableContext context, SearchWords words) {
+            this.context = context;
+            this.words = words;
+        }
+
+        @Override
+        void retain(Bits spans) {
+            if (!spans.isEmpty()) {
+                spans.and(context.matches(words).spans());
+            }
+        }
+
+        @Override
+        int cost() {
+            return 1000; // reads all attributes, so any other condition goes first
         }
     }
 

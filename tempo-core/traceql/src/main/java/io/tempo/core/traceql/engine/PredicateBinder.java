@@ -7,6 +7,7 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.FieldExpression.Words;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.UnaryOperator;
@@ -46,6 +47,7 @@ final class PredicateBinder {
             case Field field ->
                     new FieldPredicate(
                             context, field, new FieldTest.Bool(true, inLogical, false), false);
+            case Words words -> new Predicate.HasWords(context, words.words());
             case UnaryOperation unary -> bindUnary(unary);
             case Exists exists -> bindPresence(exists, exists.operand(), true);
             case NotExists not -> bindPresence(not, not.operand(), false);
@@ -180,6 +182,7 @@ final class PredicateBinder {
             case Exists exists -> true;
             case NotExists not -> true;
             case Literal literal -> true;
+            case Words words -> true;
             case Field field -> false;
             case UnaryOperation unary -> false;
         };

@@ -94,6 +94,11 @@ public final class QueryPlan {
         return displayed.mentioned();
     }
 
+    /** Whether the query searches for words, and so reads more than {@link #fields}. */
+    public boolean readsAllAttributes() {
+        return !displayed.words().isEmpty();
+    }
+
     /** Whether the pipeline only filters and selects, so that conditions can share an event. */
     private static boolean isConjunctive(Pipeline pipeline) {
         for (Stage stage : pipeline.stages()) {

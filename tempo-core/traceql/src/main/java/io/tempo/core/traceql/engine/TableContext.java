@@ -2,8 +2,11 @@ package io.tempo.core.traceql.engine;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.traceql.SearchWords;
 
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 
@@ -14,6 +17,7 @@ final class TableContext {
     final CompiledRegexes regexes;
     final Dialect dialect;
     private final BooleanSupplier cancelled;
+    private final Map<SearchWords, WordMatches> wordMatches = new HashMap<>();
     private int[] spanTrace;
     private int[] parents;
 
@@ -69,6 +73,11 @@ final class TableContext {
             parents = new ParentResolver(table).parents();
         }
         return parents;
+    }
+
+    /** Where the table has some words. */
+    WordMatches matches(SearchWords words) {
+        return wordMatches.computeIfAbsent(words, w -> new WordMatches(this, w));
     }
 
     /** The owner of each span on a level that a span has one owner of. */

@@ -3,6 +3,7 @@ package io.tempo.core.traceql.engine;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 
 import java.util.ArrayList;
@@ -86,16 +87,25 @@ public final class TableEvaluation {
         }
         List<KeyValue> attributes = new ArrayList<>(readers.size());
         for (DisplayReader reader : readers) {
-            Value value = reader.read(span);
-            if (value != null) {
-                attributes.add(
-                        KeyValue.newBuilder()
-                                .setKey(reader.key())
-                                .setValue(value.toAnyValue())
-                                .build());
+            show(reader, span, attributes);
+        }
+        for (SearchWords words : displayed.words()) {
+            Field field = context.matches(words).bestField(span).orElse(null);
+            String key = field == null ? null : DisplayedFields.key(field);
+            if (key != null && attributes.stream().noneMatch(a -> a.getKey().equals(key))) {
+                DisplayedFields.Shown shown = new DisplayedFields.Shown(field, key, null);
+                show(new DisplayReader(context, shown), span, attributes);
             }
         }
         return attributes;
+    }
+
+    private static void show(DisplayReader reader, int span, List<KeyValue> attributes) {
+        Value value = reader.read(span);
+        if (value != null) {
+            attributes.add(
+                    KeyValue.newBuilder().setKey(reader.key()).setValue(value.toAnyValue()).build());
+        }
     }
 
     /**

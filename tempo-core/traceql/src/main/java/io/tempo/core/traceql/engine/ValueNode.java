@@ -7,6 +7,7 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.FieldExpression.Words;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.UnaryOperator;
@@ -25,6 +26,7 @@ abstract class ValueNode {
         return switch (expression) {
             case Literal literal -> new Constant(literal.value());
             case Field field -> new OfField(FieldSource.of(context, field));
+            case Words words -> new InSet(context.matches(words.words()).spans());
             case UnaryOperation unary ->
                     new Unary(unary.operator(), bind(context, unary.operand()));
             case Exists exists ->
@@ -82,6 +84,20 @@ abstract class ValueNode {
         @Override
         void evaluate(Cursor at, Cell out) {
             out.set(value);
+        }
+    }
+
+    /** True for the spans of a set. */
+    private static final class InSet extends ValueNode {
+        private final Bits spans;
+
+        InSet(Bits spans) {
+            this.spans = spans;
+        }
+
+        @Override
+        void evaluate(Cursor at, Cell out) {
+            out.setBool(spans.get(at.span));
         }
     }
 

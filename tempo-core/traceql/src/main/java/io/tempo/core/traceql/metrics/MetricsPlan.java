@@ -112,6 +112,12 @@ public final class MetricsPlan {
         return units.stream().anyMatch(unit -> unit.function() instanceof MetricsFunction.Compare);
     }
 
+    /** Whether it reads all attributes, to compare them or to search for words. */
+    public boolean readsAllAttributes() {
+        return comparesAttributes()
+                || units.stream().anyMatch(unit -> unit.plan().readsAllAttributes());
+    }
+
     List<MetricsUnit> units() {
         return units;
     }

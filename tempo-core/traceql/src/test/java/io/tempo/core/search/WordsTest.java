@@ -1,0 +1,185 @@
+package io.tempo.core.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.opentelemetry.proto.common.v1.AnyValue;
+import io.opentelemetry.proto.common.v1.KeyValue;
+import io.opentelemetry.proto.common.v1.KeyValueList;
+import io.tempo.core.block.BlockVersion;
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.testing.Seeds;
+import io.tempo.core.testing.TestSpans;
+import io.tempo.core.testing.Traces;
+import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.SearchWords;
+import io.tempo.core.traceql.TraceFilterQuery;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.engine.Dialect;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** {@code words("…")} in live data and in blocks. */
+final class WordsTest {
+
+    private static List<TraceTable> tables;
+
+    @BeforeAll
+    static void writeSpans() throws IOException {
+        byte[] map =
+                AnyValue.newBuilder()
+                        .setKvlistValue(
+                                KeyValueList.newBuilder()
+                                        .addValues(Traces.attribute("content", "Grüße, ZOË")))
+                        .build()
+                        .toByteArray();
+        TestSpans spans = new TestSpans();
+        spans.service("web");
+        spans.begin(1, 1, 0).name("POST /checkout").attribute("http.url", "/pay/4711?qty=0").end();
+        spans.begin(2, 3, 0).name("GET /cart").attribute("note", "read timeout").end();
+        spans.begin(3, 5, 0).attribute("order.id", 1798310400123456789L).attribute("m", map).end();
+        spans.begin(4, 6, 0)
+                .attribute("db.query.text", "SELECT * FROM orders\nWHERE status = 'open'")
+                .attribute("sizes", List.of(38L, 42L))
+                .attribute("total", 19.5)
+                .end();
+        spans.begin(4, 7, 6).name("select").attribute("tags", List.of("gift", "Express")).end();
+        spans.service("payment");
+        spans.begin(1, 2, 1).name("charge").status(2, "gateway: Timeout").end();
+        spans.begin(2, 4, 3).event(1, "retry", Map.of("reason", "bank busy")).end();
+        SpanColumns columns = spans.columns();
+        tables =
+                List.of(
+                        new SpanTable(columns),
+                        TableSource.written(columns, BlockVersion.VPARQUET4).table(0),
+                        TableSource.written(columns, BlockVersion.VPARQUET5).table(0));
+    }
+
+    private static List<SpanMatch> found(String query, TraceTable table) {
+        return Searches.search(query, Dialect.REFERENCE, List.of(table)).stream()
+                .flatMap(trace -> trace.spanSets().stream())
+                .flatMap(set -> set.spans().stream())
+                .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '~',
+            textBlock =
+                    """
+                    words("timeout gateway") | 2
+                    words("PAYMENT timeout") | 234
+                    words("checkout bank") | ~~
+                    words(`"read timeout"`) | 3
+                    words(`"timeout read"`) | ~~
+                    words("“read timeout”") | 3
+                    words("qty=0 4711") | 1
+                    words("471") | ~~
+                    words("711") | ~~
+                    words("retry busy") | 4
+                    words("1798310400123456789") | 5
+                    words("1798310400123456788") | ~~
+                    words("42 19.5") | 6
+                    words("express") | 7
+                    words("zoë GRÜßE") | 5
+                    words("SELECT * FROM orders WHERE status = 'open';") | 6
+                    words("failed") | 2
+                    words("0000000000000007") | 7
+                    words("timeout") && resource.service.name = "web" | 3
+                    !words("timeout") && resource.service.name = "payment" | 4
+                    words("gift") = true | 7
+                    """)
+    void findsTheSameSpansEverywhere(String condition, String spanIds) {
+        String query = "{ " + condition + " }";
+        for (TraceTable table : tables) {
+            assertThat(
+                            found(query, table).stream()
+                                    .map(span -> Long.toString(span.spanId()))
+                                    .sorted()
+                                    .collect(Collectors.joining()))
+                    .isEqualTo(spanIds);
+        }
+        Query parsed = TraceQl.parse(query);
+        assertThat(TraceQl.parse(parsed.text())).isEqualTo(parsed);
+    }
+
+    @Test
+    void showsTheFieldThatHasTheWords() {
+        for (TraceTable table : tables) {
+            SpanMatch span = found("{ words(`payment gateway`) }", table).getFirst();
+            assertThat(span.name()).isEqualTo("charge");
+            assertThat(span.attributes())
+                    .containsExactly(Traces.attribute("statusMessage", "gateway: Timeout"));
+            assertThat(found("{ words(`busy`) && event.reason != nil }", table).getFirst())
+                    .extracting(match -> match.attributes().stream().map(KeyValue::getKey).toList())
+                    .isEqualTo(List.of("reason"));
+        }
+    }
+
+    @Test
+    void saysWhatIsWrongWithTheArgument() {
+        String many =
+                IntStream.range(0, 65).mapToObj(i -> "w" + i).collect(Collectors.joining(" "));
+        Map.of(
+                        "{ words(` `) }",
+                        "at least one word",
+                        "{ words(`a`, `b`) }",
+                        "all words in one string",
+                        "{ words(a) }",
+                        "expected a string",
+                        "{ words(`" + many + "`) }",
+                        "at most 64",
+                        "{ `timeout` }",
+                        "words(\"…\") searches for text")
+                .forEach(
+                        (query, message) ->
+                                assertThatThrownBy(() -> TraceQl.parseAndValidate(query))
+                                        .hasMessageContaining(message));
+    }
+
+    @Test
+    void severalWordsDependOnTheOtherSpansOfTheTrace() {
+        assertThat(TraceFilterQuery.isSpanFilter(TraceQl.parse("{ words(`\"a b\"`) }"))).isTrue();
+        assertThat(TraceFilterQuery.isSpanFilter(TraceQl.parse("{ words(`a b`) }"))).isFalse();
+    }
+
+    @Test
+    void agreesWithStringContainsOnRandomTexts() {
+        Random random = new Random(Seeds.ofRun());
+        for (int i = 0; i < 5000; i++) {
+            String argument = "a " + text(random, "abAé É\".", 14);
+            List<String> words = SearchWords.split(argument);
+            String text = text(random, "abABéÉ \".", 20);
+            long expected = 0;
+            for (int w = 0; w < words.size(); w++) {
+                String word = words.get(w).toLowerCase(Locale.ROOT);
+                expected |= text.toLowerCase(Locale.ROOT).contains(word) ? 1L << w : 0;
+            }
+            byte[] padded = ("b" + text + "b").getBytes(StandardCharsets.UTF_8);
+            assertThat(SearchWords.of(argument).inText(padded, 1, padded.length - 2))
+                    .as("%s in %s", words, text)
+                    .isEqualTo(expected);
+        }
+    }
+
+    private static String text(Random random, String alphabet, int maxLength) {
+        return random.ints(random.nextInt(maxLength), 0, alphabet.length())
+                .mapToObj(at -> alphabet.substring(at, at + 1))
+                .collect(Collectors.joining());
+    }
+}
