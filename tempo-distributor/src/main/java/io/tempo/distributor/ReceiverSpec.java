@@ -28,7 +28,7 @@ sealed interface ReceiverSpec {
 
     /** The first part of the name, which metrics have as a label. */
     default String family() {
-        return name().replaceFirst("\\..*", "");
+        return name().replaceFirst("(?s)[./].*", "");
     }
 
     /**
@@ -74,17 +74,22 @@ sealed interface ReceiverSpec {
     /** The receivers of a configuration. */
     static List<ReceiverSpec> all(ReceiversConfig config) {
         List<ReceiverSpec> all = new ArrayList<>();
-        config.otlpHttp().map(ReceiverSpec::otlpHttp).ifPresent(all::add);
-        config.otlpGrpc().map(ReceiverSpec::otlpGrpc).ifPresent(all::add);
-        config.zipkin().map(ReceiverSpec::zipkin).ifPresent(all::add);
-        config.jaeger().ifPresent(jaeger -> addJaeger(jaeger.protocols(), all));
-        config.kafka().map(ReceiverSpec::kafka).ifPresent(all::add);
+        add(config, "", all);
+        config.named().forEach((name, named) -> add(named, "/" + name, all));
         return all;
     }
 
-    private static ReceiverSpec otlpHttp(ReceiversConfig.OtlpHttp http) {
+    private static void add(ReceiversConfig config, String suffix, List<ReceiverSpec> all) {
+        config.otlpHttp().ifPresent(http -> all.add(otlpHttp("otlp" + suffix, http)));
+        config.otlpGrpc().ifPresent(grpc -> all.add(otlpGrpc("otlp" + suffix, grpc)));
+        config.zipkin().ifPresent(zipkin -> all.add(zipkin("zipkin" + suffix, zipkin)));
+        config.jaeger().ifPresent(jaeger -> addJaeger("jaeger" + suffix, jaeger.protocols(), all));
+        config.kafka().ifPresent(kafka -> all.add(kafka("kafka" + suffix, kafka)));
+    }
+
+    private static ReceiverSpec otlpHttp(String name, ReceiversConfig.OtlpHttp http) {
         return new Http(
-                "otlp.protocols.http",
+                name + ".protocols.http",
                 http.server(),
                 "exact:" + http.path(),
                 List.of(
@@ -92,20 +97,20 @@ sealed interface ReceiverSpec {
                         new HttpFormat("http", "application/json", new OtlpJsonFormat())));
     }
 
-    private static ReceiverSpec otlpGrpc(ReceiversConfig.Grpc grpc) {
+    private static ReceiverSpec otlpGrpc(String name, ReceiversConfig.Grpc grpc) {
         return new Grpc(
-                "otlp.protocols.grpc",
+                name + ".protocols.grpc",
                 grpc,
                 "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
                 new OtlpProtobufFormat());
     }
 
     /** Exporters are often given only a host and a port, so every path is taken. */
-    private static ReceiverSpec zipkin(ReceiversConfig.Zipkin zipkin) {
+    private static ReceiverSpec zipkin(String name, ReceiversConfig.Zipkin zipkin) {
         boolean parse = zipkin.parseStringTags();
         Predicate<String> v1 = path -> path.contains("api/v1/spans");
         return new Http(
-                "zipkin",
+                name,
                 zipkin.server(),
                 "prefix:/",
                 List.of(
@@ -119,8 +124,9 @@ sealed interface ReceiverSpec {
                         new HttpFormat("http_v2_json", null, http(new ZipkinJson(false, parse)))));
     }
 
-    private static void addJaeger(ReceiversConfig.JaegerProtocols jaeger, List<ReceiverSpec> all) {
-        String prefix = "jaeger.protocols.";
+    private static void addJaeger(
+            String name, ReceiversConfig.JaegerProtocols jaeger, List<ReceiverSpec> all) {
+        String prefix = name + ".protocols.";
         WireFormat request = new ConvertedFormat(JaegerProtobuf.REQUEST, false);
         String method = "/jaeger.api_v2.CollectorService/PostSpans";
         jaeger.grpc().ifPresent(grpc -> all.add(new Grpc(prefix + "grpc", grpc, method, request)));
@@ -142,14 +148,15 @@ sealed interface ReceiverSpec {
                                                 batch)));
         jaeger.thriftCompact()
                 .ifPresent(
-                        udp -> all.add(udp("thrift_compact", udp, JaegerThrift.COMPACT_DATAGRAM)));
+                        udp -> all.add(udp(prefix, "thrift_compact", udp, JaegerThrift.COMPACT_DATAGRAM)));
         jaeger.thriftBinary()
-                .ifPresent(udp -> all.add(udp("thrift_binary", udp, JaegerThrift.BINARY_DATAGRAM)));
+                .ifPresent(udp -> all.add(udp(prefix, "thrift_binary", udp, JaegerThrift.BINARY_DATAGRAM)));
     }
 
-    private static ReceiverSpec udp(String protocol, ReceiversConfig.Udp udp, SpanDecoder decoder) {
+    private static ReceiverSpec udp(
+            String prefix, String protocol, ReceiversConfig.Udp udp, SpanDecoder decoder) {
         return new Udp(
-                "jaeger.protocols." + protocol,
+                prefix + protocol,
                 udp,
                 "udp_" + protocol,
                 new ConvertedFormat(decoder, false));
@@ -159,7 +166,7 @@ sealed interface ReceiverSpec {
         return new ConvertedFormat(decoder, true);
     }
 
-    private static ReceiverSpec kafka(KafkaReceiverConfig kafka) {
+    private static ReceiverSpec kafka(String name, KafkaReceiverConfig kafka) {
         WireFormat wire =
                 switch (kafka.effectiveEncoding()) {
                     case "otlp_json" -> new OtlpJsonFormat();
@@ -169,6 +176,6 @@ sealed interface ReceiverSpec {
                     case "zipkin_thrift" -> new ConvertedFormat(new ZipkinThrift(), false);
                     default -> new OtlpProtobufFormat();
                 };
-        return new Kafka("kafka", kafka, wire);
+        return new Kafka(name, kafka, wire);
     }
 }

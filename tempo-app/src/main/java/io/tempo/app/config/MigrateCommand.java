@@ -3,7 +3,9 @@ package io.tempo.app.config;
 import io.tempo.app.terminal.Cells;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.ConfigMigration;
+import io.tempo.core.config.loader.TenantLimits;
 import io.tempo.core.config.schema.ConfigException;
+import io.tempo.core.config.schema.ConfigProblem;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -11,6 +13,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.concurrent.Callable;
 
 /** {@code tempo config migrate}. */
@@ -18,8 +21,10 @@ import java.util.concurrent.Callable;
         name = "migrate",
         mixinStandardHelpOptions = true,
         description = {
-            "Prints a configuration file of Tempo 2.x as one of Tempo 3, without its comments.",
-            "Standard error lists the changes. The status is 1 if the result still has errors."
+            "Prints a configuration file of Tempo 2.x, or its file of per-tenant limits, as one of"
+                    + " Tempo 3, without its comments.",
+            "Standard error lists the changes. The status is 1 if the file has unknown keys, or the"
+                    + " result still has errors."
         })
 final class MigrateCommand implements Callable<Integer> {
 
@@ -41,12 +46,11 @@ final class MigrateCommand implements Callable<Integer> {
             ConfigMigration.Result result = ConfigMigration.migrate(file, old);
             out.print(result.yaml());
             result.notes().forEach(note -> err.println(Cells.clean(note)));
+            result.warnings().forEach(warning -> err.println("warning: " + Cells.clean(warning)));
             if (result.yaml().contains("${")) {
                 err.println("The result refers to the environment: check it with -config.verify");
             } else {
-                ConfigLoader.loadYaml("result", result.yaml())
-                        .warnings()
-                        .forEach(warning -> err.println("warning: " + warning));
+                check(result).forEach(warning -> err.println("warning: " + warning));
             }
             return 0;
         } catch (ConfigException e) {
@@ -56,5 +60,19 @@ final class MigrateCommand implements Callable<Integer> {
             out.flush();
             err.flush();
         }
+    }
+
+    /** Loads the result as a server would, and returns its warnings. */
+    private static List<ConfigProblem> check(ConfigMigration.Result result) {
+        return switch (result.kind()) {
+            case MAIN -> ConfigLoader.loadYaml("result", result.yaml()).warnings();
+            case TENANT_LIMITS ->
+                    TenantLimits.parse(
+                                    "result",
+                                    result.yaml(),
+                                    ConfigLoader.defaults().overrides(),
+                                    false)
+                            .warnings();
+        };
     }
 }

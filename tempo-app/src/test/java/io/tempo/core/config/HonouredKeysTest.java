@@ -101,6 +101,8 @@ class HonouredKeysTest {
                 if (!READ_BY_THE_LOADER.contains(prefix + Binder.key(component))) {
                     unusedComponents.add(type.getName() + "#" + component.getName());
                 }
+            } else if (Binder.holdsNamedBlocks(component)) {
+                continue;
             } else if (component.isAnnotationPresent(Inline.class)) {
                 collectRead(component.getType(), block, prefix);
             } else {

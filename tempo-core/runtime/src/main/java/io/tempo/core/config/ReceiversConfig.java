@@ -4,25 +4,43 @@ import io.tempo.core.config.schema.Secret;
 import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
  * Block {@code distributor.receivers}, whose keys are those of the OpenTelemetry Collector's
  * receivers. Receivers and protocols that are not configured are absent.
+ *
+ * @param named the receivers whose keys have a name, as in {@code otlp/browsers}, by that name
  */
 public record ReceiversConfig(
         Optional<Otlp> otlp,
         Optional<Jaeger> jaeger,
         Optional<Zipkin> zipkin,
-        Optional<KafkaReceiverConfig> kafka) {
+        Optional<KafkaReceiverConfig> kafka,
+        Map<String, ReceiversConfig> named) {
 
     static ReceiversConfig of(Section s) {
+        Map<String, ReceiversConfig> named = new LinkedHashMap<>();
+        for (String key : s.schema().children().keySet()) {
+            int slash = key.indexOf('/');
+            if (slash >= 0) {
+                named.put(key.substring(slash + 1), of(s, key.substring(slash), Map.of()));
+            }
+        }
+        return of(s, "", Collections.unmodifiableMap(named));
+    }
+
+    private static ReceiversConfig of(Section s, String suffix, Map<String, ReceiversConfig> named) {
         return new ReceiversConfig(
-                s.optional("otlp").map(Otlp::of),
-                s.optional("jaeger").map(Jaeger::of),
-                s.optional("zipkin").map(Zipkin::of),
-                s.optional("kafka").map(KafkaReceiverConfig::of));
+                s.optional("otlp" + suffix).map(Otlp::of),
+                s.optional("jaeger" + suffix).map(Jaeger::of),
+                s.optional("zipkin" + suffix).map(Zipkin::of),
+                s.optional("kafka" + suffix).map(KafkaReceiverConfig::of),
+                named);
     }
 
     /** The OTLP/gRPC receiver, if there is one. */

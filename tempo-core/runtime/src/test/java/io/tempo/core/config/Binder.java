@@ -31,6 +31,10 @@ final class Binder {
         for (int i = 0; i < components.length; i++) {
             RecordComponent component = components[i];
             types[i] = component.getType();
+            if (holdsNamedBlocks(component)) {
+                values[i] = Map.of();
+                continue;
+            }
             try {
                 values[i] =
                         component.isAnnotationPresent(Inline.class)
@@ -49,6 +53,12 @@ final class Binder {
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("cannot make a " + type.getSimpleName(), e);
         }
+    }
+
+    /** Whether a component has the keys of the form {@code otlp/name}, which no schema lists. */
+    static boolean holdsNamedBlocks(RecordComponent component) {
+        return component.getDeclaringRecord() == ReceiversConfig.class
+                && component.getName().equals("named");
     }
 
     static String key(RecordComponent component) {

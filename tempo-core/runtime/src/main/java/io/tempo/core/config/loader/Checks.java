@@ -12,6 +12,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -310,7 +311,7 @@ final class Checks {
 
     private void receivers() {
         Section receivers = values.section("distributor").section("receivers");
-        if (receivers(receivers, "distributor.receivers") == 0 && distributes()) {
+        if (receivers(receivers, "distributor.receivers", new HashMap<>()) == 0 && distributes()) {
             warn("distributor.receivers", "names no protocol: no spans can be received");
         }
     }
@@ -319,11 +320,21 @@ final class Checks {
         return text("target").equals("all") || text("target").equals("distributor");
     }
 
-    /** Checks the receivers in a block, at any depth; returns their number. */
-    private int receivers(Section block, String path) {
+    /**
+     * Checks the receivers in a block, at any depth; returns their number.
+     *
+     * @param sockets the paths of the receivers so far, by transport and endpoint
+     */
+    private int receivers(Section block, String path, Map<String, String> sockets) {
         Map<String, SchemaNode> keys = block.schema().children();
         if (keys.containsKey("endpoint")) {
-            endpoint(path + ".endpoint", block.text("endpoint"));
+            String endpoint = block.text("endpoint");
+            endpoint(path + ".endpoint", endpoint);
+            String transport = keys.containsKey("max_packet_size") ? "udp " : "tcp ";
+            String other = sockets.putIfAbsent(transport + endpoint, path);
+            if (other != null && !endpoint.endsWith(":0") && distributes()) {
+                error(path, "has the endpoint " + endpoint + " of " + other + "; set another one");
+            }
         }
         if (keys.containsKey("tenant")) {
             receiverTenant(path, block.text("tenant"));
@@ -334,7 +345,7 @@ final class Checks {
         int count = 0;
         for (String key : keys.keySet()) {
             if (block.get(key) instanceof Section inner) {
-                count += receivers(inner, path + "." + key);
+                count += receivers(inner, path + "." + key, sockets);
             }
         }
         return count;

@@ -1,6 +1,10 @@
 package io.tempo.core.config.loader;
 
 import io.tempo.core.config.schema.ConfigException;
+import io.tempo.core.config.schema.ConfigProblem;
+import io.tempo.core.config.schema.Decoder;
+import io.tempo.core.config.schema.ExpandedText;
+import io.tempo.core.config.schema.RetiredKeys;
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.YamlDocument;
@@ -9,22 +13,15 @@ import io.tempo.core.config.schema.YamlNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
+import java.util.Optional;
 
-/** Turns a configuration file of Tempo 2.x into one of Tempo 3, and reports every change. */
+/**
+ * Turns a file of Tempo 2.x into one of Tempo 3. It reports every change, and refuses keys that it
+ * does not know.
+ */
 public final class ConfigMigration {
 
-    private static final String WORKER = "backend_worker.compaction.";
-    private static final String SCHEDULER = "backend_scheduler.provider.compaction.compaction.";
-
-    private static final Map<String, String> COMPACTOR_KEYS =
-            Map.of(
-                    "block_retention", WORKER,
-                    "compacted_block_retention", WORKER,
-                    "retention_concurrency", WORKER,
-                    "compaction_window", SCHEDULER,
-                    "max_block_bytes", SCHEDULER,
-                    "max_compaction_objects", SCHEDULER);
+    private static final String DEFAULTS = "overrides.defaults";
 
     private static final Map<String, String> TARGETS =
             Map.of(
@@ -32,39 +29,93 @@ public final class ConfigMigration {
                     "ingester", "live-store",
                     "compactor", "backend-worker");
 
+    /** A compactor after its settings have moved. */
+    private static final SchemaNode.Block NO_KEYS =
+            new SchemaNode.Block(
+                    "", SchemaNode.Mark.HONOURED, SchemaNode.Shape.ONE, Map.of(), List.of());
+
     private final YamlTree tree;
     private final List<String> notes = new ArrayList<>();
+    private final List<ConfigProblem> problems = new ArrayList<>();
 
     /**
      * A migrated file.
      *
-     * @param notes one line for each change, and for each step that is left to the operator
+     * @param notes one line for each change
+     * @param warnings one line for each setting that stays as it is and now means something else
      */
-    public record Result(String yaml, List<String> notes) {}
+    public record Result(
+            ConfigFileKind kind, String yaml, List<String> notes, List<String> warnings) {}
 
     private ConfigMigration(YamlTree tree) {
         this.tree = tree;
     }
 
     /**
-     * Migrates a document. One of Tempo 3 keeps its keys and values.
+     * Migrates a main configuration or a file of per-tenant limits. One of Tempo 3 keeps its keys
+     * and values.
      *
      * @param source its name in messages
-     * @throws ConfigException if it is not a YAML mapping, or contradicts itself
+     * @throws ConfigException if it is another file, has unknown keys, or contradicts itself
      */
     public static Result migrate(String source, String yaml) {
-        YamlNode.Mapping root = YamlDocument.parse(source, yaml);
+        YamlNode.Mapping root = parse(source, yaml);
+        ConfigFileKind kind = ConfigFileKind.of(root);
         ConfigMigration migration = new ConfigMigration(YamlTree.of(root));
-        migration.target();
-        migration.flatLimits(root);
-        migration.compactor();
-        migration.removedValues();
-        migration.removeUnknown(migration.tree, Schema.ROOT, "");
-        if (!migration.notes.isEmpty()) {
-            migration.localData();
-            migration.runtimeFile();
+        List<String> warnings = List.of();
+        switch (kind) {
+            case MAIN -> {
+                migration.main(root);
+                warnings = ChangedDefaults.in(migration.tree, !migration.notes.isEmpty());
+            }
+            case TENANT_LIMITS -> migration.tenants((YamlNode.Mapping) root.get("overrides"));
         }
-        return new Result(migration.tree.toString(), List.copyOf(migration.notes));
+        if (!migration.problems.isEmpty()) {
+            throw new ConfigException(migration.problems);
+        }
+        return new Result(kind, migration.tree.toString(), List.copyOf(migration.notes), warnings);
+    }
+
+    /** A reference in brackets, {@code [${NAME}]}, is valid only after it has been expanded. */
+    private static YamlNode.Mapping parse(String source, String yaml) {
+        try {
+            return YamlDocument.parse(source, yaml);
+        } catch (ConfigException e) {
+            return YamlDocument.parse(source, ExpandedText.keepingReferences(yaml));
+        }
+    }
+
+    private void main(YamlNode.Mapping root) {
+        target();
+        flatLimits(root);
+        rename(tree, "");
+        compactor();
+        if (tree.get(DEFAULTS) instanceof YamlTree limits) {
+            removeLocalBlocks(limits, DEFAULTS);
+        }
+        blockVersion();
+        removeRetired(tree, Schema.ROOT, "", "", true);
+        if (!notes.isEmpty()) {
+            localData();
+            runtimeFile();
+        }
+    }
+
+    private void tenants(YamlNode.Mapping written) {
+        YamlTree tenants = (YamlTree) tree.get("overrides");
+        for (YamlNode.Entry tenant : written.entries()) {
+            String path = "overrides." + tenant.key();
+            if (tenant.value() instanceof YamlNode.Mapping old) {
+                boolean isFlat = LegacyLimits.isFlat(old);
+                YamlTree limits = YamlTree.of(isFlat ? LegacyLimits.toScoped(old) : old);
+                if (isFlat) {
+                    notes.add("moved the flat limits of " + path + " into their blocks");
+                }
+                tenants.entries.put(tenant.key(), limits);
+                removeLocalBlocks(limits, path);
+                removeRetired(limits, Schema.LIMITS, path + ".", DEFAULTS + ".", true);
+            }
+        }
     }
 
     private void set(String path, String value, String reason) {
@@ -85,7 +136,7 @@ public final class ConfigMigration {
 
     private void flatLimits(YamlNode.Mapping root) {
         if (!(root.get("overrides") instanceof YamlNode.Mapping overrides)
-                || !LegacyLimits.isFlat(overrides)) {
+                || overrides.entries().stream().noneMatch(entry -> isFlatLimit(entry.key()))) {
             return;
         }
         if (overrides.get("defaults") != null) {
@@ -99,29 +150,33 @@ public final class ConfigMigration {
                         .toList();
         flat.forEach(entry -> tree.remove("overrides." + entry.key()));
         YamlNode.Mapping limits = new YamlNode.Mapping(overrides.position(), flat);
-        tree.put("overrides.defaults", YamlTree.of(LegacyLimits.toScoped(limits)));
+        tree.put(DEFAULTS, YamlTree.of(LegacyLimits.toScoped(limits)));
         notes.add("moved the flat limits of overrides to overrides.defaults");
     }
 
-    private void compactor() {
-        // Dropping these silently would change how long data is kept.
-        for (String path : List.of("compactor", "compactor.compaction")) {
-            if (tree.get(path) instanceof YamlNode.Scalar scalar && !scalar.isNull()) {
-                throw ConfigException.of(
-                        scalar.position(), path, "expected keys and values; write them out");
+    private static boolean isFlatLimit(String key) {
+        return LegacyLimits.isFlat(key)
+                || Schema.LIMITS.child(key) != null
+                || RetiredKeys.whyRemoved(DEFAULTS + "." + key).isPresent();
+    }
+
+    private void rename(YamlTree block, String path) {
+        for (String key : List.copyOf(block.entries.keySet())) {
+            if (block.entries.get(key) instanceof YamlTree inner) {
+                rename(inner, path + key + ".");
+            } else if (block.entries.get(key) instanceof YamlNode.Scalar value) {
+                Optional<String> to = RetiredKeys.renamedTo(path + key);
+                if (to.isPresent()) {
+                    block.entries.remove(key);
+                    move(value, path + key, to.get());
+                }
             }
-        }
-        for (String key : new TreeSet<>(COMPACTOR_KEYS.keySet())) {
-            move("compactor.compaction." + key, COMPACTOR_KEYS.get(key) + key);
-        }
-        if (move("compactor.disabled", "overrides.defaults.compaction.compaction_disabled")) {
-            notes.add("Tempo 3 needs compaction_disabled in each entry of the runtime file too");
         }
     }
 
-    private boolean move(String from, String to) {
-        if (!(tree.get(from) instanceof YamlNode.Scalar value) || value.isNull()) {
-            return false;
+    private void move(YamlNode.Scalar value, String from, String to) {
+        if (value.isNull()) {
+            return;
         }
         String present = YamlTree.text(tree.get(to));
         if (!present.isEmpty() && !present.equals(value.text())) {
@@ -130,17 +185,41 @@ public final class ConfigMigration {
                     from,
                     "differs from " + to + ", which is " + present + "; remove one of them");
         }
-        tree.put(to, tree.remove(from));
+        tree.put(to, value);
         notes.add("moved " + from + " to " + to);
-        return true;
+        if (to.startsWith(DEFAULTS)) {
+            notes.add("Tempo 3 needs that key in each entry of the runtime file too");
+        }
     }
 
-    private void removedValues() {
-        String processors = "overrides.defaults.metrics_generator.processors";
-        if (tree.get(processors) instanceof List<?> names
-                && names.removeIf(name -> YamlTree.text(name).equals("local-blocks"))) {
-            notes.add("removed local-blocks from " + processors + ": metrics queries need none");
+    /** A setting that is dropped with the compactor could change how long data is kept. */
+    private void compactor() {
+        for (String path : List.of("compactor.compaction", "compactor")) {
+            switch (tree.get(path)) {
+                case YamlNode.Scalar scalar when !scalar.isNull() ->
+                        throw ConfigException.of(
+                                scalar.position(),
+                                path,
+                                "expected keys and values; write them out");
+                case YamlTree block ->
+                        block.entries.keySet().stream()
+                                .filter(key -> RetiredKeys.whyRemoved(path + "." + key).isEmpty())
+                                .forEach(key -> unknown(block, key, NO_KEYS, path + "." + key));
+                case null, default -> {}
+            }
         }
+    }
+
+    private void removeLocalBlocks(YamlTree limits, String path) {
+        if (limits.get("metrics_generator.processors") instanceof List<?> names
+                && names.removeIf(name -> YamlTree.text(name).equals("local-blocks"))) {
+            notes.add(
+                    "removed local-blocks from %s.metrics_generator.processors: metrics queries need none"
+                            .formatted(path));
+        }
+    }
+
+    private void blockVersion() {
         String version = "storage.trace.block.version";
         String old = YamlTree.text(tree.get(version));
         if (old.matches("v2|vParquet[23]?")) {
@@ -149,28 +228,54 @@ public final class ConfigMigration {
         }
     }
 
-    private void removeUnknown(Object value, SchemaNode.Block schema, String path) {
+    /**
+     * @param path of the block in the file, with a dot
+     * @param general the same as {@link RetiredKeys} knows it
+     * @param hasEffect false within blocks that this server ignores, such as {@code memberlist}
+     */
+    private void removeRetired(
+            Object value, SchemaNode.Block schema, String path, String general, boolean hasEffect) {
         if (value instanceof List<?> items) {
-            items.forEach(item -> removeUnknown(item, schema, path));
+            items.forEach(item -> removeRetired(item, schema, path, general, hasEffect));
         } else if (value instanceof YamlTree block) {
             for (String key : List.copyOf(block.entries.keySet())) {
-                switch (schema.children().get(key)) {
-                    case null -> removed(path + key, block.entries.remove(key));
+                switch (schema.child(key)) {
+                    case null -> {
+                        Optional<String> reason = RetiredKeys.whyRemoved(general + key);
+                        if (reason.isEmpty() && hasEffect) {
+                            unknown(block, key, schema, path + key);
+                        } else {
+                            removed(
+                                    path + key,
+                                    block.entries.remove(key),
+                                    reason.orElse("its block has no effect here"));
+                        }
+                    }
                     case SchemaNode.Block inner ->
-                            removeUnknown(block.entries.get(key), inner, path + key + ".");
+                            removeRetired(
+                                    block.entries.get(key),
+                                    inner,
+                                    path + key + ".",
+                                    general + key + ".",
+                                    hasEffect && inner.mark() == SchemaNode.Mark.HONOURED);
                     case SchemaNode.Leaf _ -> {}
                 }
             }
         }
     }
 
-    private void removed(String path, Object value) {
+    private void unknown(YamlTree block, String key, SchemaNode.Block schema, String path) {
+        problems.add(
+                schema.children().isEmpty()
+                        ? new ConfigProblem(block.position(key), path, "unknown key")
+                        : Decoder.unknownKey(block.position(key), key, schema, path));
+    }
+
+    private void removed(String path, Object value, String reason) {
         List<String> keys = new ArrayList<>();
         leaves(value, "", keys);
-        notes.add(
-                "removed %s%s: Tempo 3 has no such key"
-                        .formatted(
-                                path, keys.isEmpty() ? "" : " (" + String.join(", ", keys) + ")"));
+        String within = keys.isEmpty() ? "" : " (" + String.join(", ", keys) + ")";
+        notes.add("removed " + path + within + ": " + reason);
     }
 
     private static void leaves(Object value, String path, List<String> into) {
@@ -199,7 +304,7 @@ public final class ConfigMigration {
         String legacy = "overrides.enable_legacy_overrides";
         if (!YamlTree.text(tree.get("overrides.per_tenant_override_config")).isEmpty()
                 && tree.get(legacy) == null) {
-            set(legacy, "true", "the runtime file is not migrated, and may have flat limits");
+            set(legacy, "true", "the runtime file may have flat limits; migrate that file too");
         }
     }
 }

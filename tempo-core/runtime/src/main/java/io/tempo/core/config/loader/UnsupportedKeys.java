@@ -52,7 +52,7 @@ final class UnsupportedKeys {
                 case SchemaNode.Block block -> {
                     switch (block.shape()) {
                         case ONE -> visit((Section) value, (Section) usual, childPath, mark);
-                        case OPTIONAL, SWITCH ->
+                        case OPTIONAL, SWITCH, NAMEABLE ->
                                 optional(block, value, childPath, mark, unsupported);
                         case LIST -> list(block, (List<?>) value, childPath, mark, unsupported);
                     }

@@ -2,10 +2,12 @@ package io.tempo.core.config.loader;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 
+import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.config.schema.Position;
 import io.tempo.core.config.schema.YamlNode;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,17 +25,45 @@ final class YamlTree {
     /** Values are trees, lists of such values, and {@link YamlNode.Scalar}s. */
     final Map<String, Object> entries = new LinkedHashMap<>();
 
+    private final Map<String, Position> positions = new HashMap<>();
+
+    /** A list in brackets, in which a reference to the environment may stand for several items. */
+    private static final class FlowList extends ArrayList<Object> {
+        private static final long serialVersionUID = 1L;
+    }
+
+    /**
+     * @throws ConfigException if a key occurs twice
+     */
     static YamlTree of(YamlNode.Mapping mapping) {
         YamlTree tree = new YamlTree();
-        mapping.entries().forEach(entry -> tree.entries.put(entry.key(), value(entry.value())));
+        for (YamlNode.Entry entry : mapping.entries()) {
+            if (tree.entries.put(entry.key(), value(entry.value())) != null) {
+                throw ConfigException.of(
+                        entry.position(), entry.key(), "has limits both in it and in the flat form");
+            }
+            tree.positions.put(entry.key(), entry.position());
+        }
         return tree;
+    }
+
+    /** Where one of its own keys was written. */
+    Position position(String key) {
+        return positions.getOrDefault(key, NOWHERE);
     }
 
     private static Object value(YamlNode node) {
         return switch (node) {
             case YamlNode.Mapping mapping -> of(mapping);
-            case YamlNode.Sequence list ->
-                    new ArrayList<>(list.items().stream().map(YamlTree::value).toList());
+            case YamlNode.Sequence list -> {
+                boolean keepsBrackets =
+                        list.flow()
+                                && list.items().stream().allMatch(YamlNode.Scalar.class::isInstance)
+                                && list.items().stream().anyMatch(item -> text(item).contains("${"));
+                List<Object> items = keepsBrackets ? new FlowList() : new ArrayList<>();
+                list.items().forEach(item -> items.add(value(item)));
+                yield items;
+            }
             case YamlNode.Scalar scalar -> scalar;
         };
     }
@@ -107,6 +137,8 @@ final class YamlTree {
                             ? scalar.text()
                             : quoted(scalar.text());
             case List<?> items when items.isEmpty() -> "[]";
+            case FlowList items ->
+                    items.stream().map(YamlTree::write).collect(Collectors.joining(", ", "[", "]"));
             case List<?> items ->
                     items.stream()
                             .map(item -> "- " + write(item).indent(2).strip() + "\n")

@@ -12,28 +12,8 @@ import java.util.stream.Collectors;
  */
 public final class Decoder {
 
-    private static final Map<String, String> REMOVED =
-            Map.ofEntries(
-                    Map.entry("ingester", "Tempo 3 has no ingester: see live_store"),
-                    Map.entry("ingester_client", "Tempo 3 has no ingester: see live_store_client"),
-                    Map.entry(
-                            "compactor",
-                            "Tempo 3 has no compactor: see backend_scheduler and backend_worker"),
-                    Map.entry("ingest.enabled", "the target decides whether Kafka is used"),
-                    Map.entry(
-                            "query_frontend.search.query_ingesters_until",
-                            "use query_backend_after"),
-                    Map.entry("querier.query_live_store", "live-stores are always queried"),
-                    Map.entry(
-                            "metrics_generator.processor.local_blocks",
-                            "Tempo 3 answers metrics queries without it"),
-                    Map.entry(
-                            "metrics_generator.traces_storage",
-                            "Tempo 3 answers metrics queries without it"),
-                    Map.entry("block_builder.block.version", "use storage.trace.block.version"),
-                    Map.entry("live_store.block_config", "use storage.trace.block"),
-                    Map.entry("distributor.receivers.opencensus", "Tempo 3 has no such receiver"),
-                    Map.entry("storage.trace.s3.force_path_style", "write forcepathstyle"));
+    private static final Map<String, String> MISSPELLED =
+            Map.of("storage.trace.s3.force_path_style", "write forcepathstyle");
 
     /** Smaller numbers without a unit were not meant as bytes or nanoseconds. */
     private static final long LEAST_BARE_BYTES = 1 << 20;
@@ -66,9 +46,11 @@ public final class Decoder {
     public void decode(YamlNode.Mapping written, Section into, String path) {
         for (YamlNode.Entry entry : written.entries()) {
             String keyPath = path.isEmpty() ? entry.key() : path + "." + entry.key();
-            SchemaNode child = into.schema().children().get(entry.key());
+            SchemaNode child = into.schema().child(entry.key());
             switch (child) {
-                case null -> unknown(entry, into.schema(), keyPath);
+                case null ->
+                        problems.add(
+                                unknownKey(entry.position(), entry.key(), into.schema(), keyPath));
                 case SchemaNode.Leaf leaf -> leaf(entry, leaf, into, keyPath);
                 case SchemaNode.Block block -> block(entry, block, into, keyPath);
             }
@@ -129,7 +111,7 @@ public final class Decoder {
                     inner(entry.value(), into.section(block.name()), path);
                 }
             }
-            case OPTIONAL, SWITCH -> {
+            case OPTIONAL, SWITCH, NAMEABLE -> {
                 if (isNull && block.shape() == SchemaNode.Shape.OPTIONAL) {
                     return;
                 }
@@ -192,14 +174,20 @@ public final class Decoder {
         return true;
     }
 
-    private void unknown(YamlNode.Entry entry, SchemaNode.Block schema, String path) {
+    /** The problem of a key that a block does not have, with advice where there is some. */
+    public static ConfigProblem unknownKey(
+            Position position, String key, SchemaNode.Block schema, String path) {
         StringBuilder message = new StringBuilder("unknown key");
-        String advice = REMOVED.get(path);
+        String advice =
+                RetiredKeys.renamedTo(path)
+                        .map(renamed -> "it is now " + renamed)
+                        .or(() -> RetiredKeys.whyRemoved(path))
+                        .orElse(MISSPELLED.get(path));
         if (advice != null) {
             message.append("; ").append(advice);
         } else {
-            String near = Spelling.nearest(entry.key(), schema.children().keySet()).orElse(null);
-            String below = near == null ? below(entry.key(), schema) : null;
+            String near = Spelling.nearest(key, schema.children().keySet()).orElse(null);
+            String below = near == null ? below(key, schema) : null;
             if (below != null) {
                 message.append("; it belongs below ").append(below);
             } else if (near != null) {
@@ -211,7 +199,7 @@ public final class Decoder {
                                         .collect(Collectors.joining(", ")));
             }
         }
-        problems.add(new ConfigProblem(entry.position(), path, message.toString()));
+        return new ConfigProblem(position, path, message.toString());
     }
 
     /** The blocks one level down that have such a key; null if there are none. */

@@ -1,5 +1,6 @@
 package io.tempo.core.config.schema;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,9 +15,26 @@ import java.util.regex.Pattern;
  */
 public record ExpandedText(String marked, Marks marks, List<String> values) {
 
+    private static final Pattern REFERENCE = Pattern.compile("\\$\\{(?:[^{}\\n]++|\\{[^{}\\n]*+})*+}");
+
     /** A document without references. */
     public static ExpandedText of(String text) {
         return new ExpandedText(text, Marks.notIn(text, List.of()), List.of());
+    }
+
+    /** A document whose references stand for their own text, wherever they are. */
+    public static ExpandedText keepingReferences(String text) {
+        Marks marks = Marks.notIn(text, List.of());
+        List<String> values = new ArrayList<>();
+        String marked =
+                REFERENCE
+                        .matcher(text)
+                        .replaceAll(
+                                reference -> {
+                                    values.add(reference.group());
+                                    return marks.mark(values.size() - 1, reference.group().length());
+                                });
+        return new ExpandedText(marked, marks, values);
     }
 
     /** Whether a part of the document has values in it. */

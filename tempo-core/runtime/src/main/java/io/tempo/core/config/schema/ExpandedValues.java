@@ -1,7 +1,7 @@
 package io.tempo.core.config.schema;
 
 import java.util.List;
-import java.util.Map;
+import java.util.function.Function;
 
 /**
  * Interprets unquoted values that contain environment variables: as text where a key takes text,
@@ -20,17 +20,17 @@ public final class ExpandedValues {
     public static YamlNode decide(YamlNode node, SchemaNode schema) {
         return switch (schema) {
             case SchemaNode.Leaf leaf -> value(node, leaf.type(), leaf.constraint());
-            case SchemaNode.Block block -> keys(node, block.children());
+            case SchemaNode.Block block -> keys(node, block::child);
             case null ->
                     node instanceof YamlNode.Scalar s && s.expanded()
                             ? yamlOr(s, s)
-                            : keys(node, Map.of());
+                            : keys(node, key -> null);
         };
     }
 
     /** {@link #decide} for a document or another mapping. */
     public static YamlNode.Mapping decide(YamlNode.Mapping mapping, SchemaNode.Block schema) {
-        return entries(mapping, schema.children());
+        return entries(mapping, schema::child);
     }
 
     /** Parses a value from the environment as YAML; returns any other node unchanged. */
@@ -40,7 +40,7 @@ public final class ExpandedValues {
                 : node;
     }
 
-    private static YamlNode keys(YamlNode node, Map<String, SchemaNode> schema) {
+    private static YamlNode keys(YamlNode node, Function<String, SchemaNode> schema) {
         return switch (yaml(node)) {
             case YamlNode.Mapping m -> entries(m, schema);
             case YamlNode.Sequence s ->
@@ -51,10 +51,10 @@ public final class ExpandedValues {
     }
 
     private static YamlNode.Mapping entries(
-            YamlNode.Mapping mapping, Map<String, SchemaNode> schema) {
+            YamlNode.Mapping mapping, Function<String, SchemaNode> schema) {
         List<YamlNode.Entry> entries =
                 mapping.entries().stream()
-                        .map(e -> with(e, decide(e.value(), schema.get(e.key()))))
+                        .map(e -> with(e, decide(e.value(), schema.apply(e.key()))))
                         .toList();
         return new YamlNode.Mapping(mapping.position(), entries);
     }

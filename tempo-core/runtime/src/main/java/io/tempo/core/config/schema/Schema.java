@@ -143,8 +143,8 @@ public final class Schema {
             shape = SchemaNode.Shape.OPTIONAL;
             name = name.substring(0, name.length() - 1);
         }
-        if (name.endsWith("!")) {
-            shape = SchemaNode.Shape.SWITCH;
+        if (name.endsWith("!") || name.endsWith("/")) {
+            shape = name.endsWith("!") ? SchemaNode.Shape.SWITCH : SchemaNode.Shape.NAMEABLE;
             name = name.substring(0, name.length() - 1);
         }
         Map<String, SchemaNode> children = new LinkedHashMap<>();

@@ -1,5 +1,6 @@
 package io.tempo.core.config.schema;
 
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -82,6 +83,8 @@ public sealed interface SchemaNode {
         OPTIONAL,
         /** If named, with nothing after the name as well. */
         SWITCH,
+        /** As {@link #SWITCH}, and any number of times more as {@code key/name}. */
+        NAMEABLE,
         /** Any number of times. */
         LIST
     }
@@ -98,6 +101,25 @@ public sealed interface SchemaNode {
             Map<String, SchemaNode> children,
             List<YamlNode.Mapping> defaultItems)
             implements SchemaNode {
+
+        /** The child that a written key stands for, {@code otlp/browsers} too; null if none. */
+        public SchemaNode child(String key) {
+            int slash = key.indexOf('/');
+            if (slash > 0
+                    && slash + 1 < key.length()
+                    && children.get(key.substring(0, slash)) instanceof Block type
+                    && type.shape == Shape.NAMEABLE) {
+                return new Block(key, type.mark, Shape.SWITCH, type.children, type.defaultItems);
+            }
+            return children.get(key);
+        }
+
+        /** This block with one more child. */
+        Block with(SchemaNode child) {
+            Map<String, SchemaNode> more = new LinkedHashMap<>(children);
+            more.put(child.name(), child);
+            return new Block(name, mark, shape, more, defaultItems);
+        }
 
         @Override
         public String toString() {

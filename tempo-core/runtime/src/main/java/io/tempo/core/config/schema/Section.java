@@ -20,7 +20,9 @@ import java.util.function.Function;
  */
 public final class Section {
 
-    private final SchemaNode.Block schema;
+    /** Grows by the keys of the form {@code key/name} that are written. */
+    private SchemaNode.Block schema;
+
     private final Map<String, Object> values = new LinkedHashMap<>();
     private final Set<String> written = new HashSet<>();
 
@@ -48,7 +50,7 @@ public final class Section {
                         case SchemaNode.Block block ->
                                 switch (block.shape()) {
                                     case ONE -> filled(block, defaults);
-                                    case OPTIONAL, SWITCH -> null;
+                                    case OPTIONAL, SWITCH, NAMEABLE -> null;
                                     case LIST -> defaults ? items(block) : List.of();
                                 };
                     });
@@ -84,7 +86,7 @@ public final class Section {
     }
 
     public Object get(String key) {
-        if (!values.containsKey(key)) {
+        if (!values.containsKey(key) && schema.child(key) == null) {
             throw new IllegalStateException("no key " + key + " in block " + schema.name());
         }
         return values.get(key);
@@ -106,6 +108,9 @@ public final class Section {
 
     public void set(String key, Object value) {
         get(key);
+        if (!values.containsKey(key)) {
+            schema = schema.with(schema.child(key));
+        }
         values.put(key, value);
     }
 

@@ -189,7 +189,8 @@ public final class YamlDocument {
                                     ? items(converted)
                                     : List.of(converted));
                 }
-                yield new YamlNode.Sequence(at, List.copyOf(items));
+                yield new YamlNode.Sequence(
+                        at, List.copyOf(items), s.getFlowStyle() == FlowStyle.FLOW);
             }
             case MappingNode m -> mapping(m, at, depth);
             default -> throw ConfigException.of(at, "", "an undefined YAML alias");

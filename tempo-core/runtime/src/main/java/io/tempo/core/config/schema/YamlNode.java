@@ -30,7 +30,15 @@ public sealed interface YamlNode {
         }
     }
 
-    record Sequence(Position position, List<YamlNode> items) implements YamlNode {}
+    /**
+     * @param flow whether it was written in brackets, where a variable may stand for several items
+     */
+    record Sequence(Position position, List<YamlNode> items, boolean flow) implements YamlNode {
+
+        public Sequence(Position position, List<YamlNode> items) {
+            this(position, items, false);
+        }
+    }
 
     /**
      * @param entries in the order of the document, each key once

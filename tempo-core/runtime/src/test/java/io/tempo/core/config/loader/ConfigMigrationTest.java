@@ -10,8 +10,9 @@ import io.tempo.core.config.Limits;
 import io.tempo.core.config.Target;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-import java.util.List;
 import java.util.Random;
 
 final class ConfigMigrationTest {
@@ -82,8 +83,101 @@ final class ConfigMigrationTest {
                         "traces_storage",
                         "max_search_bytes_per_trace",
                         "vParquet3");
-        assertThat(ConfigMigration.migrate("new", first.yaml()))
-                .isEqualTo(new ConfigMigration.Result(first.yaml(), List.of()));
+        ConfigMigration.Result second = ConfigMigration.migrate("new", first.yaml());
+        assertThat(second.yaml()).isEqualTo(first.yaml());
+        assertThat(second.notes()).isEmpty();
+    }
+
+    @Test
+    void renamedKeysKeepTheirValues() {
+        String old =
+                """
+                distributor: {max_span_attr_byte: 200000, log_received_traces: true}
+                querier: {query_timeout: 45s}
+                storage:
+                  trace:
+                    s3: {insecure_skip_verify: true}
+                    azure: {storage-account-name: shop, container-name: traces}
+                    block: {row_group_size_bytes: 5000000}
+                """;
+        String renamed =
+                """
+                distributor: {max_attribute_bytes: 200000, log_received_spans: {enabled: true}}
+                querier: {trace_by_id: {query_timeout: 45s}}
+                storage:
+                  trace:
+                    s3: {tls_insecure_skip_verify: true}
+                    azure: {storage_account_name: shop, container_name: traces}
+                    block: {parquet_row_group_size_bytes: 5000000}
+                """;
+        assertThat(migrated(old)).isEqualTo(ConfigLoader.fromYaml(renamed));
+        assertThatThrownBy(() -> ConfigLoader.fromYaml(old))
+                .hasMessageContaining("it is now distributor.max_attribute_bytes");
+    }
+
+    @Test
+    void keepsNamedReceiversAndWarnsOfThoseOnLocalhost() {
+        String old =
+                """
+                distributor:
+                  receivers:
+                    otlp: {protocols: {grpc: }}
+                    otlp/browsers: {protocols: {http: {endpoint: "0.0.0.0:4319"}}}
+                """;
+        assertThat(migrated(old).distributor().receivers().named()).containsOnlyKeys("browsers");
+        assertThat(ConfigMigration.migrate("old", old).warnings())
+                .singleElement()
+                .asString()
+                .contains("receivers.otlp.protocols.grpc", "localhost:4317", "0.0.0.0:4317");
+    }
+
+    @Test
+    void migratesTheLimitsOfTenants() {
+        String old =
+                """
+                overrides:
+                  audit.eu:
+                    ingestion_rate_limit_bytes: 20000000
+                    block_retention: 2160h
+                    max_search_bytes_per_trace: 0
+                    metrics_generator_processors: [local-blocks, span-metrics]
+                  "*": {ingestion: {burst_size_bytes: 7000000}}
+                """;
+        ConfigMigration.Result result = ConfigMigration.migrate("old", old);
+        var limits =
+                TenantLimits.parse("new", result.yaml(), ConfigLoader.defaults().overrides(), false)
+                        .byTenant();
+        assertThat(limits.get("audit.eu").compaction().blockRetention()).hasHours(2160);
+        assertThat(limits.get("audit.eu").metricsGenerator().processors())
+                .containsExactly("span-metrics");
+        assertThat(limits.get("*").ingestion().burstSizeBytes()).isEqualTo(7_000_000);
+        assertThat(result.notes()).anyMatch(note -> note.contains("max_search_bytes_per_trace"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    {apiVersion: v1, kind: ConfigMap, data: {tempo.yaml: x}} | Kubernetes object
+                    {tempo: {retention: 24h}} | Helm chart
+                    {ingester: {replicas: 3}} | Helm chart
+                    {receivers: {otlp: }, exporters: {debug: }} | none of its keys
+                    {compactor: {compaction: {block_retentoin: 1h}}} | block_retentoin: unknown key
+                    {server: {http_listen_prot: 80}} | did you mean http_listen_port
+                    {server: {}, overrides: {audit: {block_retention: 1h}}} | overrides.audit
+                    {overrides: {a: {global: {}, max_bytes_per_trace: 1}}} | in the flat form
+                    """)
+    void refusesWhatItDoesNotUnderstand(String yaml, String message) {
+        assertThatThrownBy(() -> ConfigMigration.migrate("old", yaml))
+                .hasMessageContainingAll("old:1:", message);
+    }
+
+    @Test
+    void aVariableInBracketsMayStillStandForSeveralItems() {
+        String old = "distributor: {receivers: {kafka: {brokers: [${BROKERS:-a:1,b:2}, c:3]}}}";
+        assertThat(ConfigMigration.migrate("old", old).yaml())
+                .contains("brokers: [${BROKERS:-a:1,b:2}, c:3]\n");
     }
 
     @Test

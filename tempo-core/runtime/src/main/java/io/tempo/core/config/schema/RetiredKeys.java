@@ -1,0 +1,134 @@
+package io.tempo.core.config.schema;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * The keys of Tempo 2.x that Tempo 3 has renamed or removed, as Tempo's upgrade guides list them.
+ * Paths are keys joined by dots; those of limits begin with {@code overrides.defaults}.
+ */
+public final class RetiredKeys {
+
+    private static final String WORKER = "backend_worker.compaction.";
+    private static final String SCHEDULER = "backend_scheduler.provider.compaction.compaction.";
+
+    private record Rule(Pattern path, String text) {
+
+        Rule(String path, String text) {
+            this(Pattern.compile(path.replace(".", "\\.")), text);
+        }
+    }
+
+    /** Old and new paths. */
+    private static final Map<String, String> RENAMED =
+            Map.of(
+                    "distributor.max_span_attr_byte",
+                    "distributor.max_attribute_bytes",
+                    "distributor.log_received_traces",
+                    "distributor.log_received_spans.enabled",
+                    "querier.query_timeout",
+                    "querier.trace_by_id.query_timeout",
+                    "query_frontend.query_shards",
+                    "query_frontend.trace_by_id.query_shards",
+                    "storage.trace.block.row_group_size_bytes",
+                    "storage.trace.block.parquet_row_group_size_bytes",
+                    "compactor.disabled",
+                    "overrides.defaults.compaction.compaction_disabled");
+
+    /** Patterns of old paths, and their replacements. */
+    private static final List<Rule> MOVED =
+            List.of(
+                    new Rule(
+                            "compactor.compaction.((?:compacted_)?block_retention"
+                                    + "|retention_concurrency)",
+                            WORKER + "$1"),
+                    new Rule(
+                            "compactor.compaction.(compaction_window|max_block_bytes"
+                                    + "|max_compaction_objects)",
+                            SCHEDULER + "$1"),
+                    new Rule(
+                            "(storage.trace.s3.)insecure_skip_verify", "$1tls_insecure_skip_verify"));
+
+    private static final Pattern AZURE_WITH_HYPHENS =
+            Pattern.compile("storage\\.trace\\.azure\\.[a-z]+(-[a-z]+){1,3}");
+
+    /** Patterns of paths, and why they are gone. */
+    private static final List<Rule> REMOVED =
+            List.of(
+                    new Rule("ingester", "Tempo 3 has no ingester: see live_store"),
+                    new Rule("ingester_client", "Tempo 3 has no ingester: see live_store_client"),
+                    new Rule(
+                            "compactor(.ring|.override_ring_key|.compaction(.max_time_per_tenant"
+                                    + "|.compaction_cycle)?)?",
+                            "Tempo 3 has no compactor: see backend_scheduler and backend_worker"),
+                    new Rule(
+                            "ingest.enabled|partition_ring_live_store"
+                                    + "|distributor.(ingester|kafka)_write_path_enabled",
+                            "the target decides whether Kafka is used"),
+                    new Rule("distributor.extend_writes", "Tempo 3 does not replicate writes"),
+                    new Rule(
+                            "query_frontend.search.query_ingesters_until",
+                            "use query_backend_after"),
+                    new Rule("querier.query_live_store", "live-stores are always queried"),
+                    new Rule(
+                            "(overrides.defaults.)?metrics_generator.processor.local_blocks"
+                                    + "|overrides.defaults.metrics_generator_processor_local_blocks_\\w+"
+                                    + "|metrics_generator.(traces(_query)?_storage|query_timeout)",
+                            "Tempo 3 answers metrics queries without it"),
+                    new Rule("block_builder.block.version", "use storage.trace.block.version"),
+                    new Rule(
+                            "live_store.block_config|storage.trace.wal.version",
+                            "use storage.trace.block"),
+                    new Rule(
+                            "distributor.receivers.opencensus(/\\S+)?",
+                            "Tempo 3 has no such receiver; its clients have to send OTLP"),
+                    new Rule(
+                            "search_enabled|autocomplete_filtering_enabled"
+                                    + "|storage.trace.azure.use_v2_sdk",
+                            "it is always on"),
+                    new Rule(
+                            "metrics_generator_enabled",
+                            "the generator runs for tenants whose limits name processors"),
+                    new Rule("use_otel_tracer", "Tempo 3 has no other tracer"),
+                    new Rule("query_frontend.metrics.exemplars", "use max_exemplars; 0 for none"),
+                    new Rule(
+                            "querier.search.(external_\\w+|prefer_self|google_cloud_run)",
+                            "Tempo 3 has no serverless search"),
+                    new Rule(
+                            "query_frontend.(tolerate_failed_blocks|querier_forget_delay"
+                                    + "|(trace_by_id.)?hedge_requests_(at|up_to))",
+                            "Tempo 3 has no such setting"),
+                    new Rule(
+                            "(compactor.compaction|backend_worker.compaction"
+                                    + "|storage.trace.(block|wal)).(v2_\\w+|(search_)?encoding"
+                                    + "|(index_downsample|index_page_size|search_page_size"
+                                    + "|chunk_size|flush_size)_bytes|iterator_buffer_size"
+                                    + "|(completed|blocks)filepath)"
+                                    + "|distributor.search_tags_deny_list"
+                                    + "|overrides.defaults.(max_search_bytes_per_trace"
+                                    + "|search_tags_(allow|deny)_list)",
+                            "it was for the block format v2, which Tempo 3 does not have"));
+
+    private RetiredKeys() {}
+
+    /** The path that now has the value of an old key. */
+    public static Optional<String> renamedTo(String path) {
+        if (AZURE_WITH_HYPHENS.matcher(path).matches()) {
+            return Optional.of(path.replace('-', '_'));
+        }
+        return find(MOVED, path)
+                .map(rule -> rule.path.matcher(path).replaceFirst(rule.text))
+                .or(() -> Optional.ofNullable(RENAMED.get(path)));
+    }
+
+    /** Why a key has no successor, or what to use in its place. */
+    public static Optional<String> whyRemoved(String path) {
+        return find(REMOVED, path).map(Rule::text);
+    }
+
+    private static Optional<Rule> find(List<Rule> rules, String path) {
+        return rules.stream().filter(rule -> rule.path.matcher(path).matches()).findFirst();
+    }
+}
