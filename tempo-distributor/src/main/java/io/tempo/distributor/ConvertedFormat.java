@@ -21,8 +21,9 @@ record ConvertedFormat(SpanDecoder decoder, boolean explains) implements WireFor
             throws RequestException {
         OtlpAssembler request = new OtlpAssembler(memory);
         decoder.decode(body, length, request);
+        request.requireValidSpan();
         byte[] bytes = request.toByteArray();
-        return new OtlpRequest(bytes, bytes.length);
+        return new OtlpRequest(bytes, bytes.length, request.discarded().stream().toList());
     }
 
     @Override

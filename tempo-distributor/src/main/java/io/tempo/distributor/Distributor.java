@@ -76,28 +76,30 @@ public final class Distributor {
      *     RequestException#neverFits} if the request is larger than the tenant's burst; UNAVAILABLE
      *     if nothing can be stored now
      */
-    Receipt ingest(TenantId tenant, byte[] body, int length, Transport transport)
+    Receipt ingest(TenantId tenant, WireFormat.OtlpRequest request, Transport transport)
             throws RequestException {
         long began = System.nanoTime();
         try {
-            return push(tenant, body, length, transport);
+            return push(tenant, request, transport);
         } finally {
             metrics.pushDuration.record(System.nanoTime() - began, TimeUnit.NANOSECONDS);
         }
     }
 
-    private Receipt push(TenantId tenant, byte[] body, int length, Transport transport)
+    private Receipt push(TenantId tenant, WireFormat.OtlpRequest request, Transport transport)
             throws RequestException {
+        int length = request.length();
         metrics.ingress(tenant, length);
         SpanBatch batch;
         try {
-            batch = OtlpScanner.scan(body, 0, length);
+            batch = OtlpScanner.scan(request.bytes(), 0, length);
         } catch (OtlpException e) {
             transport.refusedMessages().increment();
             throw new RequestException(
                     Status.Code.INVALID_ARGUMENT,
                     "the request is not a valid OTLP message: " + e.getMessage());
         }
+        request.discarded().forEach(batch::addRejection);
         int received = batch.spanCount() + batch.rejectedSpans();
         if (received == 0) {
             return length == 0 ? Receipt.ALL : NO_SPANS;

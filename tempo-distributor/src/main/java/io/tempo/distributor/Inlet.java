@@ -48,7 +48,7 @@ final class Inlet {
 
     /** Stores the spans of a converted message. */
     Receipt store(TenantId tenant, WireFormat.OtlpRequest request) throws RequestException {
-        return distributor.ingest(tenant, request.bytes(), request.length(), transport);
+        return distributor.ingest(tenant, request, transport);
     }
 
     /** Counts and logs a message that is refused before its spans can be counted. */

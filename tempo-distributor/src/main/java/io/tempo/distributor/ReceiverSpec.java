@@ -148,18 +148,28 @@ sealed interface ReceiverSpec {
                                                 batch)));
         jaeger.thriftCompact()
                 .ifPresent(
-                        udp -> all.add(udp(prefix, "thrift_compact", udp, JaegerThrift.COMPACT_DATAGRAM)));
+                        udp ->
+                                all.add(
+                                        udp(
+                                                prefix,
+                                                "thrift_compact",
+                                                udp,
+                                                JaegerThrift.COMPACT_DATAGRAM)));
         jaeger.thriftBinary()
-                .ifPresent(udp -> all.add(udp(prefix, "thrift_binary", udp, JaegerThrift.BINARY_DATAGRAM)));
+                .ifPresent(
+                        udp ->
+                                all.add(
+                                        udp(
+                                                prefix,
+                                                "thrift_binary",
+                                                udp,
+                                                JaegerThrift.BINARY_DATAGRAM)));
     }
 
     private static ReceiverSpec udp(
             String prefix, String protocol, ReceiversConfig.Udp udp, SpanDecoder decoder) {
         return new Udp(
-                prefix + protocol,
-                udp,
-                "udp_" + protocol,
-                new ConvertedFormat(decoder, false));
+                prefix + protocol, udp, "udp_" + protocol, new ConvertedFormat(decoder, false));
     }
 
     private static WireFormat http(SpanDecoder decoder) {

@@ -2,8 +2,11 @@ package io.tempo.distributor;
 
 import com.linecorp.armeria.common.MediaType;
 
+import io.tempo.core.otlp.SpanRejection;
 import io.tempo.core.server.RequestException;
 import io.tempo.distributor.format.OtlpAssembler;
+
+import java.util.List;
 
 /**
  * The encoding of a client's requests and of their answers. Receivers and the distributor see OTLP
@@ -32,8 +35,17 @@ interface WireFormat {
      */
     Answer refused(RequestException refusal);
 
-    /** An encoded {@code ExportTraceServiceRequest}: the first {@code length} bytes. */
-    record OtlpRequest(byte[] bytes, int length) {}
+    /**
+     * An encoded {@code ExportTraceServiceRequest}: the first {@code length} bytes.
+     *
+     * @param discarded spans that the conversion left out
+     */
+    record OtlpRequest(byte[] bytes, int length, List<SpanRejection> discarded) {
+
+        OtlpRequest(byte[] bytes, int length) {
+            this(bytes, length, List.of());
+        }
+    }
 
     /**
      * An answer to a client.

@@ -93,7 +93,9 @@ class DistributorTest {
         ByteArrayOutputStream joined = new ByteArrayOutputStream();
         List.of(requests).forEach(joined::writeBytes);
         return distributor.ingest(
-                TENANT, joined.toByteArray(), joined.size(), distributor.transport("otlp", "http"));
+                TENANT,
+                new WireFormat.OtlpRequest(joined.toByteArray(), joined.size()),
+                distributor.transport("otlp", "http"));
     }
 
     private List<String> counts() {

@@ -1,6 +1,7 @@
 package io.tempo.distributor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import brave.Tracing;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import zipkin2.codec.SpanBytesEncoder;
 import zipkin2.reporter.BytesMessageSender;
@@ -159,6 +161,53 @@ class ZipkinAndJaegerTest {
                 .isEqualTo(202);
         assertThat(receivers.spans()).extracting(FlatSpan::name).containsExactly("old");
         assertThat(receivers.count(ACCEPTED, "transport", transport)).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "\"id\":\"2.7\"",
+                "\"id\":\"c\",\"parentId\":\"undefined\"",
+                "\"id\":\"c\",\"timestamp\":1798310400123456789",
+                "\"id\":\"c\",\"duration\":\"NaN\"",
+                "\"id\":\"c\",\"tags\":[],\"annotations\":[1]"
+            })
+    void anInvalidSpanIsDiscardedAlone(String fields) {
+        double before = receivers.count("tempo_discarded_spans_total", "reason", "invalid_value");
+        String spans = "[{\"traceId\":\"a\"," + fields + "},{\"traceId\":\"a\",\"id\":\"b\"}]";
+        var answer =
+                post(
+                        url("zipkin", "/api/v2/spans"),
+                        "application/json",
+                        spans.getBytes(StandardCharsets.UTF_8));
+        assertThat(answer.status().code()).isEqualTo(202);
+        assertThat(answer.contentUtf8()).contains("line 1, column 2", "expected");
+        assertThat(receivers.spans()).hasSize(1);
+        assertThat(receivers.count("tempo_discarded_spans_total", "reason", "invalid_value"))
+                .isEqualTo(before + 1);
+    }
+
+    @Test
+    void receiversWithNamesRunSideBySide() throws IOException {
+        String yaml =
+                """
+                distributor:
+                  receivers:
+                    zipkin/shop: {endpoint: "127.0.0.1:0"}
+                    zipkin/v2.legacy: {endpoint: "127.0.0.1:0"}
+                    otlp/browsers: {protocols: {http: {endpoint: "127.0.0.1:0"}}}
+                """;
+        try (TestReceivers named = new TestReceivers(yaml)) {
+            for (String name : List.of("zipkin/shop", "zipkin/v2.legacy")) {
+                post("http://127.0.0.1:" + named.port(name), "application/json", ZIPKIN_SPAN);
+            }
+            assertThat(named.count(ACCEPTED, "receiver", "zipkin/zipkin_receiver")).isEqualTo(2);
+            assertThat(named.port("otlp/browsers.protocols.http")).isPositive();
+            assertThat(named.port("otlp.protocols.http")).isZero();
+        }
+        assertThatThrownBy(() -> new TestReceivers(yaml.replace(":0", ":9411")))
+                .hasMessageContaining(
+                        "endpoint 127.0.0.1:9411 of distributor.receivers.zipkin/shop");
     }
 
     @Test

@@ -31,8 +31,8 @@ import java.util.concurrent.Callable;
         sortOptions = false,
         description = {
             "Sends saved traces to a server: files of OTLP, Grafana, Jaeger or Zipkin.",
-            "Formats are recognised by content, also if gzipped. The exit code is 1 if a file"
-                    + " cannot be read or a span is refused."
+            "Formats are recognised by content, also with gzip or zstd. The exit code is 1 if a"
+                    + " file cannot be read or a span is refused."
         })
 public final class ImportCommand implements Callable<Integer> {
 

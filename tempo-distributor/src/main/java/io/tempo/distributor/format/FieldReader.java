@@ -19,6 +19,9 @@ abstract sealed class FieldReader permits ThriftFields, ProtobufFields, JsonFiel
     private final String format;
     private int spanFields;
 
+    /** The first value of the current span that cannot be used; null if there is none. */
+    private RequestException invalidValue;
+
     /**
      * @param format its name in errors
      */
@@ -45,6 +48,30 @@ abstract sealed class FieldReader permits ThriftFields, ProtobufFields, JsonFiel
         spanFields = 0;
     }
 
+    /** Notes a value that makes its span invalid. The rest of the message can still be read. */
+    final void invalid(String reason) {
+        if (invalidValue == null) {
+            invalidValue = malformed(reason);
+        }
+    }
+
+    /** Whether the span that was just read is valid. An invalid one is counted in the output. */
+    final boolean endSpan(OtlpAssembler out) {
+        if (invalidValue == null) {
+            return true;
+        }
+        out.discard(invalidValue.getMessage());
+        invalidValue = null;
+        return false;
+    }
+
+    /** Refuses the message if a value outside of a span, which many spans share, was invalid. */
+    final void requireValid() throws RequestException {
+        if (invalidValue != null) {
+            throw invalidValue;
+        }
+    }
+
     /** Counts a field; false if the span now has too many. */
     final boolean countField() {
         return ++spanFields <= MAX_SPAN_FIELDS;
@@ -55,9 +82,10 @@ abstract sealed class FieldReader permits ThriftFields, ProtobufFields, JsonFiel
     }
 
     /** Converts a time or duration from microseconds. */
-    final long nanos(long micros) throws RequestException {
+    final long nanos(long micros) {
         if (micros > MAX_MICROS || micros < -MAX_MICROS) {
-            throw malformed("expected microseconds, got " + micros + ", which is out of range");
+            invalid("expected microseconds, got " + micros + ", which is out of range");
+            return 0;
         }
         return TimeUnit.MICROSECONDS.toNanos(micros);
     }

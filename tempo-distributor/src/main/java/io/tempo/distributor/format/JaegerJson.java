@@ -30,13 +30,18 @@ final class JaegerJson {
     void spans() throws IOException, RequestException {
         in.expect(JsonToken.START_ARRAY, "a list of spans");
         while (in.next() != JsonToken.END_ARRAY) {
-            JsonNode span = in.tree("a span");
-            JsonNode own = in.object(span, "process");
-            span(span)
-                    .addTo(
-                            own.isObject()
-                                    ? out.group(resource(own))
-                                    : process(in.text(span, "processID")));
+            add(in.tree("a span"));
+        }
+    }
+
+    /** Adds a span that has its process in it, or names one of {@link #processes}. */
+    void add(JsonNode json) throws RequestException {
+        JsonNode own = in.object(json, "process");
+        Tags resource = resource(own);
+        String processId = in.text(json, "processID");
+        JaegerSpan span = span(json);
+        if (in.endSpan(out)) {
+            span.addTo(own.isObject() ? out.group(resource) : process(processId));
         }
     }
 
@@ -47,6 +52,7 @@ final class JaegerJson {
             String id = in.parser().currentName();
             in.next();
             process(id).resource(resource(in.tree("a process")));
+            in.requireValid();
         }
     }
 
@@ -59,7 +65,7 @@ final class JaegerJson {
         return group;
     }
 
-    private Tags resource(JsonNode process) throws RequestException {
+    private Tags resource(JsonNode process) {
         return JaegerSpan.resource(
                 in.text(process, "serviceName"), tags(process, "tags", new Tags()));
     }
@@ -89,14 +95,14 @@ final class JaegerJson {
         return jaeger;
     }
 
-    private Tags tags(JsonNode owner, String name, Tags tags) throws RequestException {
+    private Tags tags(JsonNode owner, String name, Tags tags) {
         for (JsonNode tag : in.objects(owner, name)) {
             tags.put(in.text(tag, "key"), value(tag));
         }
         return tags;
     }
 
-    private AnyValue value(JsonNode tag) throws RequestException {
+    private AnyValue value(JsonNode tag) {
         JsonNode value = tag.path("value");
         return switch (in.text(tag, "type")) {
             case "string" -> Tags.value(JsonFields.asText(value));

@@ -53,7 +53,10 @@ public enum JaegerThrift implements SpanDecoder {
                 case 1 -> process.resource(process(in.struct()));
                 case 2 -> {
                     for (int n = in.list(); n > 0; n--) {
-                        span(in).addTo(process);
+                        JaegerSpan span = span(in);
+                        if (in.endSpan(out)) {
+                            span.addTo(process);
+                        }
                     }
                 }
                 default -> in.skip();

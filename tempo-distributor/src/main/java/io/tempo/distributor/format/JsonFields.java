@@ -26,7 +26,8 @@ import java.util.Arrays;
 
 /**
  * Reads JSON as a stream of tokens down to the spans, and each span as a tree whose fields are read
- * with type checks. A field that is null counts as absent. Not thread-safe.
+ * with type checks. A field that is null counts as absent, and one of a wrong type makes its span
+ * {@linkplain #invalid invalid}. Not thread-safe.
  */
 final class JsonFields extends FieldReader {
 
@@ -122,8 +123,23 @@ final class JsonFields extends FieldReader {
     /** Reads the object that begins at the current token. */
     JsonNode tree(String description) throws IOException, RequestException {
         expect(JsonToken.START_OBJECT, description);
-        treeStart = parser.currentTokenLocation();
+        treeStart = beginTree();
+        return value();
+    }
+
+    /** Begins a span at the current token, whose place is returned. */
+    JsonLocation beginTree() {
         beginSpan();
+        return parser.currentTokenLocation();
+    }
+
+    /** Makes errors point to the start of a span that was read field by field. */
+    void endTree(JsonLocation start) {
+        treeStart = start;
+    }
+
+    /** Reads the value that begins at the current token, as a part of the current span. */
+    JsonNode value() throws IOException, RequestException {
         try {
             return MAPPER.readTree(counting);
         } catch (TooManyFields e) {
@@ -154,61 +170,63 @@ final class JsonFields extends FieldReader {
     }
 
     /** A string, number or boolean as text; "" if it is absent. */
-    String text(JsonNode object, String name) throws RequestException {
+    String text(JsonNode object, String name) {
         JsonNode value = object.path(name);
         if (value.isContainerNode()) {
-            throw unexpected(name, "a string", value);
+            unexpected(name, "a string", value);
         }
         return isAbsent(value) ? "" : value.asText();
     }
 
     /** A number, without its fraction, or a string of one; 0 if it is absent. */
-    long number(JsonNode object, String name) throws RequestException {
+    long number(JsonNode object, String name) {
         JsonNode value = object.path(name);
         if (isAbsent(value) || value.canConvertToLong()) {
             return value.asLong();
         }
         Long parsed = value.isTextual() ? Longs.tryParse(value.textValue()) : null;
         if (parsed == null) {
-            throw unexpected(name, "a whole number", value);
+            unexpected(name, "a whole number", value);
+            return 0;
         }
         return parsed;
     }
 
     /** An id of up to this many bytes in hex; empty if it is absent. */
-    ByteString id(JsonNode object, String name, int bytes) throws RequestException {
+    ByteString id(JsonNode object, String name, int bytes) {
         ByteString id = Ids.fromHex(text(object, name), bytes);
         if (id == null) {
-            throw unexpected(name, "up to " + 2 * bytes + " hex digits", object.path(name));
+            unexpected(name, "up to " + 2 * bytes + " hex digits", object.path(name));
+            return ByteString.EMPTY;
         }
         return id;
     }
 
     /** An object; a node without fields if it is absent. */
-    JsonNode object(JsonNode object, String name) throws RequestException {
+    JsonNode object(JsonNode object, String name) {
         JsonNode value = object.path(name);
         if (!isAbsent(value) && !value.isObject()) {
-            throw unexpected(name, "an object", value);
+            unexpected(name, "an object", value);
         }
         return value;
     }
 
     /** A list of objects; empty if it is absent. */
-    Iterable<JsonNode> objects(JsonNode object, String name) throws RequestException {
+    Iterable<JsonNode> objects(JsonNode object, String name) {
         JsonNode list = object.path(name);
         if (!isAbsent(list) && !list.isArray()) {
-            throw unexpected(name, "a list", list);
+            unexpected(name, "a list", list);
         }
         for (JsonNode element : list) {
             if (!element.isObject()) {
-                throw unexpected(name, "objects in the list", element);
+                unexpected(name, "objects in the list", element);
             }
         }
         return list;
     }
 
-    RequestException unexpected(String name, String expected, JsonNode found) {
-        return malformed(
+    private void unexpected(String name, String expected, JsonNode found) {
+        invalid(
                 "%s: expected %s, got %s"
                         .formatted(name, expected, Ascii.truncate(found.toString(), 50, "…")));
     }

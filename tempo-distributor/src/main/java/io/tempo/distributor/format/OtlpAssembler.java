@@ -2,10 +2,12 @@ package io.tempo.distributor.format;
 
 import com.google.protobuf.ByteString;
 
+import io.grpc.Status;
 import io.opentelemetry.proto.common.v1.InstrumentationScope;
 import io.opentelemetry.proto.resource.v1.Resource;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.otlp.ProtoWriter;
+import io.tempo.core.otlp.SpanRejection;
 import io.tempo.core.server.RequestException;
 
 import java.util.ArrayList;
@@ -13,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Collects converted spans by resource and scope, and encodes them as one {@code
@@ -41,6 +44,8 @@ public final class OtlpAssembler {
     private final List<Group> groups = new ArrayList<>();
     private final Map<ByteString, Group> byResource = new HashMap<>();
     private int encodedBytes;
+    private int discarded;
+    private String firstDiscarded;
 
     /** An empty request. */
     public OtlpAssembler(Memory memory) {
@@ -105,6 +110,33 @@ public final class OtlpAssembler {
         int withHeader = bytes + 6;
         memory.acquire((long) COPIES * withHeader);
         encodedBytes += withHeader;
+    }
+
+    /** Counts a span that cannot be converted. */
+    void discard(String reason) {
+        if (discarded++ == 0) {
+            firstDiscarded = reason;
+        }
+    }
+
+    /** The spans that could not be converted; empty if all could. */
+    public Optional<SpanRejection> discarded() {
+        return discarded == 0
+                ? Optional.empty()
+                : Optional.of(
+                        new SpanRejection(
+                                SpanRejection.Reason.INVALID_VALUE, discarded, firstDiscarded));
+    }
+
+    /**
+     * Refuses a message whose spans were all discarded.
+     *
+     * @throws RequestException INVALID_ARGUMENT, with what is wrong with the first
+     */
+    public void requireValidSpan() throws RequestException {
+        if (discarded > 0 && groups.stream().allMatch(group -> group.scopes.isEmpty())) {
+            throw new RequestException(Status.Code.INVALID_ARGUMENT, firstDiscarded);
+        }
     }
 
     /** The approximate size of the request so far. */

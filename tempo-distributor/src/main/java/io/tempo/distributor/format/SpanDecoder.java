@@ -8,7 +8,8 @@ public interface SpanDecoder {
 
     /**
      * Adds the spans of a message to an OTLP request. Spans with a missing or zero id are added as
-     * they are: the distributor discards and counts them.
+     * they are: the distributor discards and counts them. Spans with a value that cannot be read
+     * are left out, and counted in {@link OtlpAssembler#discarded}.
      *
      * @param body the uncompressed message, in its first {@code length} bytes
      * @throws RequestException INVALID_ARGUMENT, with the place and the reason, if the message is

@@ -1,17 +1,17 @@
 package io.tempo.distributor.format;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.JsonNode;
+import com.github.luben.zstd.ZstdIOException;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.grpc.Status;
 import io.tempo.core.otlp.OtlpException;
-import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.ProtoWriter;
 import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.otlp.SpanRejection;
+import io.tempo.core.server.BodyDecoder;
 import io.tempo.core.server.RequestException;
 
 import java.io.BufferedInputStream;
@@ -19,7 +19,9 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
@@ -29,12 +31,13 @@ import java.util.zip.ZipException;
  * <ul>
  *   <li>OTLP as JSON, also as Grafana saves it and as the trace APIs of Tempo and Jaeger answer;
  *   <li>the JSON of Jaeger's UI;
- *   <li>Zipkin's JSON of either version: a list of spans, or a list of such lists;
+ *   <li>single spans of Zipkin, Jaeger or OTLP, and single ResourceSpans, also within a log;
  *   <li>OTLP as protobuf: one message, or several with the 4-byte lengths of the OpenTelemetry
  *       Collector's file exporter.
  * </ul>
  *
- * <p>JSON values may follow each other, one per line for example. Any of it may be gzipped.
+ * <p>JSON values may follow each other, one per line for example, or be in lists. Any of it may be
+ * compressed with gzip or zstd.
  */
 public final class TraceFile {
 
@@ -49,10 +52,8 @@ public final class TraceFile {
     private static final int SNIFFED_BYTES = 512;
     private static final int RESOURCE_SPANS_TAG = 0x0A;
 
-    /** Zipkin's spans are passed on in pieces of about this size. */
-    private static final int PIECE_BYTES = 1 << 20;
-
-    private static final ZipkinJson ZIPKIN = new ZipkinJson(false, false);
+    private static final byte[] GZIP_MAGIC = {0x1F, (byte) 0x8B};
+    private static final byte[] ZSTD_MAGIC = {0x28, (byte) 0xB5, 0x2F, (byte) 0xFD};
 
     private final OtlpAssembler.Memory memory;
     private final long maxBytes;
@@ -87,7 +88,7 @@ public final class TraceFile {
             reader.read(file);
         } catch (OtlpException e) {
             throw new RequestException(Status.Code.INVALID_ARGUMENT, e.getMessage());
-        } catch (ZipException | EOFException | InvalidProtocolBufferException e) {
+        } catch (ZipException | ZstdIOException | EOFException | InvalidProtocolBufferException e) {
             throw new RequestException(
                     Status.Code.INVALID_ARGUMENT, "the file is damaged or cut off");
         }
@@ -103,15 +104,42 @@ public final class TraceFile {
     private void read(InputStream file) throws IOException, RequestException {
         InputStream in = buffered(file);
         byte[] start = peek(in);
-        if (start.length >= 2 && start[0] == 0x1F && start[1] == (byte) 0x8B) {
-            in = buffered(new GZIPInputStream(in));
-            start = peek(in);
-        }
-        exhausted = false;
-        if (isProtobuf(start)) {
-            protobuf(in);
+        if (has(start, 0, GZIP_MAGIC)) {
+            decompress(new GZIPInputStream(in));
+        } else if (has(start, 0, ZSTD_MAGIC)) {
+            decompress(BodyDecoder.zstd(in));
+        } else if (has(start, Integer.BYTES, ZSTD_MAGIC)) {
+            CompressedRecords frames = new CompressedRecords(in);
+            decompress(BodyDecoder.zstd(frames));
+            if (frames.isCutOff()) {
+                unfinished(new OtlpException("the file is damaged or cut off"));
+            }
         } else {
-            json(new JsonFields("JSON", in));
+            content(in);
+        }
+    }
+
+    private static boolean has(byte[] start, int at, byte[] magic) {
+        int end = at + magic.length;
+        return start.length >= end && Arrays.equals(start, at, end, magic, 0, magic.length);
+    }
+
+    private void decompress(InputStream decompressed) throws IOException, RequestException {
+        try (decompressed) {
+            content(buffered(decompressed));
+        }
+    }
+
+    private void content(InputStream in) throws IOException, RequestException {
+        byte[] start = peek(in);
+        boolean isProtobuf = isProtobuf(start);
+        InputStream records =
+                !isProtobuf && LoggedRecords.isLog(start) ? buffered(new LoggedRecords(in)) : in;
+        exhausted = false;
+        if (isProtobuf) {
+            protobuf(records);
+        } else {
+            json(new JsonFields("JSON", records));
         }
     }
 
@@ -177,29 +205,31 @@ public final class TraceFile {
             }
             ProtoWriter request = new ProtoWriter(0);
             request.bytes(1, resourceSpans);
-            emit(request.toByteArray());
+            emit(request.toByteArray(), Optional.empty());
         }
     }
 
     private void json(JsonFields in) throws IOException, RequestException {
+        JsonRecords records = new JsonRecords(in, memory, this::emit);
         int values = 0;
         int withoutSpans = 0;
         try {
             for (; in.next() != null; values++) {
-                long before = pieces;
-                switch (in.parser().currentToken()) {
-                    case START_OBJECT -> object(in);
-                    case START_ARRAY -> list(in);
-                    default -> throw in.malformed("expected an object or a list");
+                if (!in.parser().currentToken().isStructStart()) {
+                    throw in.malformed("expected an object or a list");
                 }
-                withoutSpans += pieces == before ? 1 : 0;
+                long before = pieces + records.singleSpanCount();
+                records.read();
+                withoutSpans += pieces + records.singleSpanCount() == before ? 1 : 0;
             }
         } catch (JsonProcessingException e) {
+            records.flush();
             if (!exhausted || values == 0) {
                 throw in.malformed(e);
             }
             unfinished(new OtlpException(in.malformed(e).getMessage()));
         }
+        records.flush();
         if (withoutSpans > 0) {
             warnings.add(withoutSpans + " of " + values + " records have no spans");
         }
@@ -213,66 +243,13 @@ public final class TraceFile {
         warnings.add("the last record is incomplete, and its spans may be missing");
     }
 
-    private void object(JsonFields in) throws IOException, RequestException {
-        OtlpAssembler converted = new OtlpAssembler(memory);
-        JaegerJson jaeger = new JaegerJson(in, converted);
-        while (in.next() != JsonToken.END_OBJECT) {
-            String name = in.parser().currentName();
-            JsonToken token = in.next();
-            if (token.isScalarValue()) {
-                continue;
-            }
-            switch (name) {
-                case "resourceSpans", "resource_spans", "batches" -> {
-                    in.expect(JsonToken.START_ARRAY, "a list");
-                    while (in.next() != JsonToken.END_ARRAY) {
-                        emit(OtlpJson.resourceSpans(in.parser()));
-                    }
-                }
-                case "trace", "result", "data" -> objects(in);
-                case "spans" -> jaeger.spans();
-                case "processes" -> jaeger.processes();
-                default -> in.parser().skipChildren();
-            }
-        }
-        emit(converted.toByteArray());
-    }
-
-    /** Reads an object, or a list of them. */
-    private void objects(JsonFields in) throws IOException, RequestException {
-        if (in.parser().currentToken() == JsonToken.START_OBJECT) {
-            object(in);
+    private void emit(byte[] request, Optional<SpanRejection> discarded)
+            throws IOException, RequestException {
+        if (request.length == 0 && discarded.isEmpty()) {
             return;
         }
-        while (in.next() != JsonToken.END_ARRAY) {
-            if (in.parser().currentToken().isStructStart()) {
-                objects(in);
-            }
-        }
-    }
-
-    private void list(JsonFields in) throws IOException, RequestException {
-        OtlpAssembler converted = new OtlpAssembler(memory);
-        while (in.next() != JsonToken.END_ARRAY) {
-            if (in.parser().currentToken() == JsonToken.START_ARRAY) {
-                list(in);
-                continue;
-            }
-            JsonNode span = in.tree("a span of Zipkin");
-            if (!span.has("traceId") && !span.has("id")) {
-                throw in.malformed("expected a span of Zipkin, with traceId and id");
-            }
-            ZIPKIN.span(in, span, converted);
-            if (converted.encodedBytes() >= PIECE_BYTES) {
-                emit(converted.toByteArray());
-                converted = new OtlpAssembler(memory);
-            }
-        }
-        emit(converted.toByteArray());
-    }
-
-    private void emit(byte[] request) throws IOException, RequestException {
         SpanBatch batch = OtlpScanner.scan(request);
+        discarded.ifPresent(batch::addRejection);
         if (batch.spanCount() + batch.rejectedSpans() > 0) {
             pieces++;
             output.accept(batch);

@@ -3,7 +3,6 @@ package io.tempo.distributor.format;
 import com.google.protobuf.ByteString;
 
 import io.netty.util.NetUtil;
-import io.tempo.core.server.RequestException;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -18,14 +17,15 @@ record ZipkinEndpoint(String serviceName, String ipv4, String ipv6, long port) {
     static final ZipkinEndpoint NONE = new ZipkinEndpoint("", "", "", 0);
 
     /** An address of 4 or 16 bytes as text; "" for no bytes. */
-    static String address(ByteString bytes, FieldReader in) throws RequestException {
+    static String address(ByteString bytes, FieldReader in) {
         if (bytes.isEmpty()) {
             return "";
         }
         try {
             return NetUtil.toAddressString(InetAddress.getByAddress(bytes.toByteArray()));
         } catch (UnknownHostException e) {
-            throw in.malformed("expected an address of 4 or 16 bytes, got " + bytes.size());
+            in.invalid("expected an address of 4 or 16 bytes, got " + bytes.size());
+            return "";
         }
     }
 

@@ -48,21 +48,26 @@ public record ZipkinJson(boolean version1, boolean parseStringTags) implements S
                 json.has("binaryAnnotations") || json.path("annotations").path(0).has("endpoint");
         boolean onlyInV2 = json.has("localEndpoint") || json.has("tags") || json.has("kind");
         if (onlyInV1 == onlyInV2 ? version1 : onlyInV1) {
-            v1(in, json).addTo(out);
+            ZipkinV1Span span = v1(in, json);
+            if (in.endSpan(out)) {
+                span.addTo(out);
+            }
         } else {
-            v2(in, json).addTo(out, parseStringTags);
+            ZipkinV2Span span = v2(in, json);
+            if (in.endSpan(out)) {
+                span.addTo(out, parseStringTags);
+            }
         }
     }
 
-    private static void idsAndName(JsonFields in, JsonNode json, Span.Builder span)
-            throws RequestException {
+    private static void idsAndName(JsonFields in, JsonNode json, Span.Builder span) {
         span.setTraceId(in.id(json, "traceId", Ids.TRACE_BYTES))
                 .setSpanId(in.id(json, "id", Ids.SPAN_BYTES))
                 .setParentSpanId(in.id(json, "parentId", Ids.SPAN_BYTES))
                 .setName(in.text(json, "name"));
     }
 
-    private static ZipkinV2Span v2(JsonFields in, JsonNode json) throws RequestException {
+    private static ZipkinV2Span v2(JsonFields in, JsonNode json) {
         ZipkinV2Span zipkin = new ZipkinV2Span();
         idsAndName(in, json, zipkin.span);
         zipkin.span.setKind(
@@ -89,7 +94,7 @@ public record ZipkinJson(boolean version1, boolean parseStringTags) implements S
         return zipkin;
     }
 
-    private ZipkinV1Span v1(JsonFields in, JsonNode json) throws RequestException {
+    private ZipkinV1Span v1(JsonFields in, JsonNode json) {
         ZipkinV1Span zipkin = new ZipkinV1Span();
         idsAndName(in, json, zipkin.span);
         zipkin.startNanos = in.nanos(in.number(json, "timestamp"));
@@ -112,8 +117,7 @@ public record ZipkinJson(boolean version1, boolean parseStringTags) implements S
         return zipkin;
     }
 
-    private static ZipkinEndpoint endpoint(JsonFields in, JsonNode owner, String name)
-            throws RequestException {
+    private static ZipkinEndpoint endpoint(JsonFields in, JsonNode owner, String name) {
         JsonNode json = in.object(owner, name);
         return new ZipkinEndpoint(
                 in.text(json, "serviceName"),

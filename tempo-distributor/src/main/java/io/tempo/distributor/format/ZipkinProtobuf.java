@@ -15,7 +15,10 @@ public record ZipkinProtobuf(boolean parseStringTags) implements SpanDecoder {
         ProtobufFields in = new ProtobufFields("Zipkin protobuf", "ListOfSpans", body, length);
         while (in.next()) {
             if (in.field() == 1) {
-                span(in).addTo(out, parseStringTags);
+                ZipkinV2Span span = span(in);
+                if (in.endSpan(out)) {
+                    span.addTo(out, parseStringTags);
+                }
             } else {
                 in.skip();
             }

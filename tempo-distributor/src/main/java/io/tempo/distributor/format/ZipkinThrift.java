@@ -19,7 +19,10 @@ public final class ZipkinThrift implements SpanDecoder {
     public void decode(byte[] body, int length, OtlpAssembler out) throws RequestException {
         ThriftFields in = new ThriftFields("Zipkin Thrift", body, length, false);
         for (int n = in.list(); n > 0; n--) {
-            span(in).addTo(out);
+            ZipkinV1Span span = span(in);
+            if (in.endSpan(out)) {
+                span.addTo(out);
+            }
         }
         in.end();
     }

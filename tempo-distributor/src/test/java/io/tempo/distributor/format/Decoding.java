@@ -12,6 +12,7 @@ final class Decoding {
     static byte[] otlp(SpanDecoder decoder, byte[] body) throws RequestException {
         OtlpAssembler out = new OtlpAssembler(OtlpAssembler.Memory.UNLIMITED);
         decoder.decode(body, body.length, out);
+        out.requireValidSpan();
         return out.toByteArray();
     }
 

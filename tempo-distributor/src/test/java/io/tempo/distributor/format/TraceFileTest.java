@@ -3,6 +3,9 @@ package io.tempo.distributor.format;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.github.luben.zstd.Zstd;
+import com.google.common.primitives.Bytes;
+
 import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.server.RequestException;
 
@@ -14,6 +17,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.GZIPOutputStream;
@@ -28,8 +32,9 @@ class TraceFileTest {
             """
             "resource":{"attributes":[{"key":"service.name","value":{"stringValue":"shop"}}]}\
             """;
-    private static final String OTLP =
-            "{\"resourceSpans\":[{" + RESOURCE + ",\"scopeSpans\":[{\"spans\":[" + SPAN + "]}]}]}";
+    private static final String RESOURCE_SPANS =
+            "{" + RESOURCE + ",\"scopeSpans\":[{\"spans\":[" + SPAN + "]}]}";
+    private static final String OTLP = "{\"resourceSpans\":[" + RESOURCE_SPANS + "]}";
     private static final String ZIPKIN =
             """
             [{"traceId":"ab","id":"1","name":"GET /","localEndpoint":{"serviceName":"shop"}}]\
@@ -89,7 +94,15 @@ class TraceFileTest {
                         "{\"result\":" + OTLP + "}",
                         JAEGER,
                         ZIPKIN,
-                        "[" + ZIPKIN + "]")) {
+                        ZIPKIN.substring(1, ZIPKIN.length() - 1),
+                        RESOURCE_SPANS,
+                        """
+                        {"traceID": "ab", "spanID": "1", "operationName": "GET /",
+                         "process": {"serviceName": "shop"}}\
+                        """)) {
+            assertHasTheSpan(utf8("[\n " + json + "]"));
+            assertHasTheSpan(Zstd.compress(utf8(json)));
+            assertHasTheSpan(withLength(Zstd.compress(utf8(json))));
             assertHasTheSpan(utf8(json));
             assertHasTheSpan(utf8("\n" + json + "\r\n"));
             assertHasTheSpan(utf8("\uFEFF" + json));
@@ -98,11 +111,52 @@ class TraceFileTest {
         }
         byte[] protobuf = OtlpJson.toProtobuf(utf8(OTLP));
         assertHasTheSpan(protobuf);
+        assertHasTheSpan(withLength(protobuf));
+        assertHasTheSpan(withLength(Zstd.compress(protobuf)));
+    }
+
+    private static byte[] withLength(byte[] record) {
+        return ByteBuffer.allocate(4 + record.length).putInt(record.length).put(record).array();
+    }
+
+    @Test
+    void aCompressedFileIsReadWhileItIsWritten() throws Exception {
+        byte[] record = withLength(Zstd.compress(utf8(OTLP)));
+        for (int part = 1; part < record.length; part++) {
+            assertThat(read(Bytes.concat(record, record, Arrays.copyOf(record, part))))
+                    .containsExactly("the last record is incomplete, and its spans may be missing");
+            assertThat(spans).hasSize(2);
+        }
+    }
+
+    @Test
+    void recordsAreFoundInALog() throws Exception {
         assertHasTheSpan(
-                ByteBuffer.allocate(4 + protobuf.length)
-                        .putInt(protobuf.length)
-                        .put(protobuf)
-                        .array());
+                utf8(
+                        "[main] INFO started with {\"port\": 80}\r\n[otel.javaagent] INFO - "
+                                + RESOURCE_SPANS
+                                + "\r\nstopped"));
+        assertHasTheSpan(utf8("2026-01-31 10:00:00 INFO brave.Tracer " + ZIPKIN));
+    }
+
+    @Test
+    void aSpanInEachLineIsReadUpToAnUnfinishedOne() throws Exception {
+        String zipkin = ZIPKIN.substring(1, ZIPKIN.length() - 1) + "\n";
+        String invalid = zipkin.replace("\"1\"", "\"2.7\"");
+        String otlp = SPAN.replace("}", ",\"startTimeUnixNano\":\"5\"}\n");
+        List<String> rejected = new ArrayList<>();
+        List<String> warnings =
+                TraceFile.read(
+                        new ByteArrayInputStream(utf8(zipkin + invalid + otlp + zipkin + "{\"tra")),
+                        1 << 20,
+                        OtlpAssembler.Memory.UNLIMITED,
+                        batch -> {
+                            spans.addAll(FlatSpan.of(batch));
+                            batch.rejections().forEach(spans -> rejected.add(spans.example()));
+                        });
+        assertThat(spans).hasSize(3);
+        assertThat(rejected).singleElement().asString().contains("line 2", "2.7");
+        assertThat(warnings).singleElement().asString().contains("incomplete");
     }
 
     @Test
@@ -134,7 +188,7 @@ class TraceFileTest {
         Map.of(
                         utf8(""), "no spans found",
                         utf8("{\"data\":[{\"id\":1}]}"), "no spans found",
-                        utf8("[{\"a\":1}]"), "expected a span of Zipkin",
+                        utf8("[{\"a\":1}]"), "no spans found",
                         utf8(OTLP.substring(0, 60)), "malformed JSON at line 1",
                         utf8(OTLP + "\n{oops}\n" + OTLP), "malformed JSON at line 2",
                         gzip(utf8(" ".repeat(2 << 20))), "more than 1048576 bytes")

@@ -226,6 +226,7 @@ final class TraceApi {
         TraceLookup.Outlined found =
                 frontend.outline(
                         context(Caller.of(ctx, tenants), query), query, filter, MAX_OUTLINE);
+        found.outline().placeSpansWithoutStart();
         List<String> missing = new ArrayList<>();
         if (found.isCut()) {
             missing.add("only the oldest " + MAX_OUTLINE + " spans are listed");

@@ -262,6 +262,30 @@ public final class TraceOutline {
         return kept < order.length;
     }
 
+    /**
+     * Moves the spans that have no start time to the start of the others, so that they do not
+     * lengthen the trace. A duration that does not fit into the trace becomes 0. The outline must
+     * be {@linkplain #arrange arranged} and complete.
+     */
+    public void placeSpansWithoutStart() {
+        int untimed = 0;
+        while (untimed < count && own[START][untimed] == 0) {
+            untimed++;
+        }
+        if (untimed == 0 || untimed == count) {
+            return;
+        }
+        long first = own[START][untimed];
+        long length = 0;
+        for (int span = untimed; span < count; span++) {
+            length = Math.max(length, own[START][span] - first + own[DURATION][span]);
+        }
+        for (int span = 0; span < untimed; span++) {
+            own[START][span] = first;
+            own[DURATION][span] = own[DURATION][span] <= length ? own[DURATION][span] : 0;
+        }
+    }
+
     private int[] distinct() {
         int[] rows = new int[count];
         int n = 0;

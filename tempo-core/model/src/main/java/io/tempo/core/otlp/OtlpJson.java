@@ -115,6 +115,19 @@ public final class OtlpJson {
         return out.toByteArray();
     }
 
+    /**
+     * As {@link #resourceSpans}, where the parser has already read the opening brace and stands on
+     * the name of a field.
+     */
+    public static byte[] restOfResourceSpans(JsonParser parser) throws IOException {
+        ProtoWriter out = new ProtoWriter(0);
+        Field field = MessageType.REQUEST.field(1);
+        int mark = out.begin(field.number());
+        new OtlpJson(parser, out).fields(field.message(), parser.currentToken());
+        out.end(mark);
+        return out.toByteArray();
+    }
+
     private byte[] read() throws IOException {
         if (parser.nextToken() != JsonToken.START_OBJECT) {
             throw unexpected("an object");
@@ -149,7 +162,11 @@ public final class OtlpJson {
     /** The fields of an object whose brace was read. */
     private void message(MessageType type) throws IOException {
         hasSpans |= type == MessageType.SPAN;
-        while (parser.nextToken() != JsonToken.END_OBJECT) {
+        fields(type, parser.nextToken());
+    }
+
+    private void fields(MessageType type, JsonToken first) throws IOException {
+        for (JsonToken next = first; next != JsonToken.END_OBJECT; next = parser.nextToken()) {
             String name = parser.currentName();
             Field field = type.field(name);
             JsonToken token = parser.nextToken();

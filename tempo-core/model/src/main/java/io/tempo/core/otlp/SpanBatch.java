@@ -224,6 +224,15 @@ public final class SpanBatch {
         return result;
     }
 
+    /** Counts spans that were left out earlier, when the request was converted to OTLP. */
+    public void addRejection(SpanRejection rejection) {
+        int reason = rejection.reason().ordinal();
+        if (rejected[reason] == 0) {
+            rejectionExample[reason] = rejection.example();
+        }
+        rejected[reason] += rejection.spans();
+    }
+
     /** The spans regrouped by trace. */
     public TraceGroups byTrace() {
         return new TraceGroups(this);

@@ -12,7 +12,10 @@ public record SpanRejection(Reason reason, int spans, String example) {
     /** Why spans are left out. */
     public enum Reason {
         INVALID_TRACE_ID("invalid_trace_id"),
-        INVALID_SPAN_ID("invalid_span_id");
+        INVALID_SPAN_ID("invalid_span_id"),
+
+        /** A span of Zipkin or Jaeger has a value that cannot be converted. */
+        INVALID_VALUE("invalid_value");
 
         private final String label;
 

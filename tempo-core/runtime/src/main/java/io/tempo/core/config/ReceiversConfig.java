@@ -34,7 +34,8 @@ public record ReceiversConfig(
         return of(s, "", Collections.unmodifiableMap(named));
     }
 
-    private static ReceiversConfig of(Section s, String suffix, Map<String, ReceiversConfig> named) {
+    private static ReceiversConfig of(
+            Section s, String suffix, Map<String, ReceiversConfig> named) {
         return new ReceiversConfig(
                 s.optional("otlp" + suffix).map(Otlp::of),
                 s.optional("jaeger" + suffix).map(Jaeger::of),

@@ -67,11 +67,16 @@ public final class BodyDecoder {
         }
     }
 
+    /** Decompresses zstd frames with a bounded window, whose native memory closing frees. */
+    public static InputStream zstd(InputStream frames) throws IOException {
+        return new ZstdInputStream(frames).setLongMax(ZSTD_MAX_WINDOW_LOG);
+    }
+
     private static InputStream open(String encoding, InputStream in)
             throws IOException, RequestException {
         return switch (encoding) {
             case "gzip" -> new GZIPInputStream(in, 8192);
-            case "zstd" -> new ZstdInputStream(in).setLongMax(ZSTD_MAX_WINDOW_LOG);
+            case "zstd" -> zstd(in);
             case "zlib", "deflate" -> new InflaterInputStream(in);
             case "snappy", "x-snappy-framed" ->
                     new SnappyFramedInputStream(new SnappyJavaDecompressor(), in);

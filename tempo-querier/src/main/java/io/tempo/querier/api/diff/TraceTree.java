@@ -92,7 +92,8 @@ final class TraceTree {
         }
 
         long durationNanos() {
-            return Math.max(0, span.getEndTimeUnixNano() - span.getStartTimeUnixNano());
+            long start = span.getStartTimeUnixNano();
+            return start == 0 ? 0 : Math.max(0, span.getEndTimeUnixNano() - start);
         }
     }
 
@@ -176,8 +177,10 @@ final class TraceTree {
         long start = Long.MAX_VALUE;
         long end = 0;
         for (Node node : nodes) {
-            start = Math.min(start, node.span.getStartTimeUnixNano());
-            end = Math.max(end, node.span.getEndTimeUnixNano());
+            if (node.span.getStartTimeUnixNano() != 0) {
+                start = Math.min(start, node.span.getStartTimeUnixNano());
+                end = Math.max(end, node.span.getEndTimeUnixNano());
+            }
         }
         return Math.max(0, end - start);
     }

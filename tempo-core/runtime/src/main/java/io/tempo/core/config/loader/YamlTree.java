@@ -40,7 +40,9 @@ final class YamlTree {
         for (YamlNode.Entry entry : mapping.entries()) {
             if (tree.entries.put(entry.key(), value(entry.value())) != null) {
                 throw ConfigException.of(
-                        entry.position(), entry.key(), "has limits both in it and in the flat form");
+                        entry.position(),
+                        entry.key(),
+                        "has limits both in it and in the flat form");
             }
             tree.positions.put(entry.key(), entry.position());
         }
@@ -59,7 +61,8 @@ final class YamlTree {
                 boolean keepsBrackets =
                         list.flow()
                                 && list.items().stream().allMatch(YamlNode.Scalar.class::isInstance)
-                                && list.items().stream().anyMatch(item -> text(item).contains("${"));
+                                && list.items().stream()
+                                        .anyMatch(item -> text(item).contains("${"));
                 List<Object> items = keepsBrackets ? new FlowList() : new ArrayList<>();
                 list.items().forEach(item -> items.add(value(item)));
                 yield items;

@@ -15,7 +15,8 @@ import java.util.regex.Pattern;
  */
 public record ExpandedText(String marked, Marks marks, List<String> values) {
 
-    private static final Pattern REFERENCE = Pattern.compile("\\$\\{(?:[^{}\\n]++|\\{[^{}\\n]*+})*+}");
+    private static final Pattern REFERENCE =
+            Pattern.compile("\\$\\{(?:[^{}\\n]++|\\{[^{}\\n]*+})*+}");
 
     /** A document without references. */
     public static ExpandedText of(String text) {
@@ -32,7 +33,8 @@ public record ExpandedText(String marked, Marks marks, List<String> values) {
                         .replaceAll(
                                 reference -> {
                                     values.add(reference.group());
-                                    return marks.mark(values.size() - 1, reference.group().length());
+                                    return marks.mark(
+                                            values.size() - 1, reference.group().length());
                                 });
         return new ExpandedText(marked, marks, values);
     }

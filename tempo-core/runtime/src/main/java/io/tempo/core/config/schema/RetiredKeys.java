@@ -49,7 +49,8 @@ public final class RetiredKeys {
                                     + "|max_compaction_objects)",
                             SCHEDULER + "$1"),
                     new Rule(
-                            "(storage.trace.s3.)insecure_skip_verify", "$1tls_insecure_skip_verify"));
+                            "(storage.trace.s3.)insecure_skip_verify",
+                            "$1tls_insecure_skip_verify"));
 
     private static final Pattern AZURE_WITH_HYPHENS =
             Pattern.compile("storage\\.trace\\.azure\\.[a-z]+(-[a-z]+){1,3}");
@@ -74,8 +75,8 @@ public final class RetiredKeys {
                     new Rule("querier.query_live_store", "live-stores are always queried"),
                     new Rule(
                             "(overrides.defaults.)?metrics_generator.processor.local_blocks"
-                                    + "|overrides.defaults.metrics_generator_processor_local_blocks_\\w+"
-                                    + "|metrics_generator.(traces(_query)?_storage|query_timeout)",
+                                + "|overrides.defaults.metrics_generator_processor_local_blocks_\\w+"
+                                + "|metrics_generator.(traces(_query)?_storage|query_timeout)",
                             "Tempo 3 answers metrics queries without it"),
                     new Rule("block_builder.block.version", "use storage.trace.block.version"),
                     new Rule(
