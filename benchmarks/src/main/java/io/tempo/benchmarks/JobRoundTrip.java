@@ -10,6 +10,7 @@ import io.tempo.core.auth.InternalToken;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.server.Gate;
 import io.tempo.core.server.MemoryBudget;
@@ -136,7 +137,7 @@ final class JobRoundTrip {
             throws Exception {
         System.out.println("queriers in the process");
         JobQueue queue = queue();
-        Server server = serve(queue, metas);
+        Server server = serve(queue, store, metas);
         LocalWorkers workers =
                 new LocalWorkers(
                         queue,
@@ -153,7 +154,7 @@ final class JobRoundTrip {
             throws Exception {
         System.out.printf("queriers over gRPC: %d%n", queriers);
         JobQueue queue = queue();
-        Server server = serve(queue, metas);
+        Server server = serve(queue, store, metas);
         List<FrontendPullers> pullers = new ArrayList<>();
         Config config =
                 ConfigLoader.fromYaml(
@@ -184,7 +185,7 @@ final class JobRoundTrip {
         return new JobQueue(100, new FrontendMetrics(new SimpleMeterRegistry()));
     }
 
-    private static Server serve(JobQueue queue, List<BlockMeta> metas) {
+    private static Server serve(JobQueue queue, BlockStore store, List<BlockMeta> metas) {
         Config config = ConfigLoader.fromYaml("{}");
         BlockList blocks = new BlockList(Clock.systemUTC());
         metas.forEach(meta -> blocks.add(StoredBlocks.TENANT, meta));
@@ -193,6 +194,7 @@ final class JobRoundTrip {
                         new RecentSource.Partitions(
                                 () -> PartitionOwnership.withoutOwners(PARTITIONS)),
                         blocks,
+                        new IndexStore(store, 1 << 24),
                         queue,
                         config.queryFrontend(),
                         Duration.ofMinutes(10),

@@ -6,6 +6,7 @@ import io.tempo.core.config.Config;
 import io.tempo.core.server.CrossOrigin;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.distributor.FileConversion;
 import io.tempo.querier.api.QueryApi;
 import io.tempo.querier.frontend.FrontendMetrics;
@@ -24,6 +25,7 @@ final class FrontendApi {
     static void add(
             Shell shell,
             RecentSource recent,
+            BlockStore store,
             BlockList blocks,
             JobQueue queue,
             FrontendMetrics metrics) {
@@ -33,6 +35,7 @@ final class FrontendApi {
                 new QueryFrontend(
                         recent,
                         blocks,
+                        shell.indexes(store),
                         queue,
                         config.queryFrontend(),
                         readable,

@@ -151,7 +151,12 @@ final class PeerParts implements RecentParts {
                         PROCESSORS));
         shell.serving("job-queue", queue);
         FrontendApi.add(
-                shell, new RecentSource.Peers(peer::roster), backend.list(), queue, metrics);
+                shell,
+                new RecentSource.Peers(peer::roster),
+                backend.store(),
+                backend.list(),
+                queue,
+                metrics);
     }
 
     private void bindMetrics() {

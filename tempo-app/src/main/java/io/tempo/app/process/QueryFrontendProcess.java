@@ -39,7 +39,7 @@ final class QueryFrontendProcess implements Composition {
                         JobServer.register(
                                 server, queue, config.server().grpcServerMaxRecvMsgSize()));
         RecentSource recent = new RecentSource.Partitions(owners::ownership);
-        FrontendApi.add(shell, recent, blocks, queue, metrics);
+        FrontendApi.add(shell, recent, store, blocks, queue, metrics);
         SharedState state =
                 new SharedState(
                         store.objects(),

@@ -12,6 +12,7 @@ import io.prometheus.metrics.core.metrics.Info;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.metrics.GoRuntimeMetrics;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.core.server.AdminRoutes;
@@ -20,6 +21,7 @@ import io.tempo.core.server.Gate;
 import io.tempo.core.server.Readiness;
 import io.tempo.core.server.RequestDurations;
 import io.tempo.core.server.StatusPage;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +58,7 @@ final class Shell implements AutoCloseable {
     private final Gate gate;
     private final Listeners listeners;
     private final Readiness.Service server;
+    private IndexStore indexes;
 
     /**
      * A shell without parts.
@@ -125,6 +128,15 @@ final class Shell implements AutoCloseable {
 
     RequestDurations requests() {
         return requests;
+    }
+
+    /** The index files of the process's store; its parts share them and their cache. */
+    IndexStore indexes(BlockStore store) {
+        if (indexes == null) {
+            indexes = new IndexStore(store, memory.readerCacheBytes());
+            indexes.bindMetrics(metrics);
+        }
+        return indexes;
     }
 
     MemoryShares memory() {

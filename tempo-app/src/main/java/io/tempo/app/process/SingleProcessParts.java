@@ -35,7 +35,12 @@ final class SingleProcessParts implements RecentParts {
                         Runtime.getRuntime().availableProcessors()));
         shell.serving("job-queue", queue);
         FrontendApi.add(
-                shell, new RecentSource.InProcess(liveStore), backend.list(), queue, metrics);
+                shell,
+                new RecentSource.InProcess(liveStore),
+                backend.store(),
+                backend.list(),
+                queue,
+                metrics);
         shell.intake("live-store", liveStore, liveStore::unreadyReason);
         sink = GeneratorPart.tap(shell, liveStore, "");
         liveStore.start();

@@ -79,6 +79,11 @@ record Parameters(QueryParams params) {
         };
     }
 
+    /** False with {@code index=false}, which stands for the hint where there is no query. */
+    boolean usesIndex() throws ApiException {
+        return bool("index", true);
+    }
+
     /** A duration in Go's syntax, such as {@code 1.5s}. */
     Optional<Duration> duration(String name) throws ApiException {
         Optional<String> text = text(name);

@@ -5,6 +5,7 @@ import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.querier.frontend.Explanation;
+import io.tempo.querier.frontend.IndexUse;
 import io.tempo.querier.frontend.PlannedJob;
 import io.tempo.querier.frontend.QueryContext;
 import io.tempo.querier.frontend.QueryWork;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What was looked at for one query, what was left out, and why. Its size is bounded: jobs are
@@ -42,6 +44,7 @@ final class QueryReport implements Explanation {
     private long storedBytes;
     private int coveredBlocks;
     private List<String> damaged = List.of();
+    private Optional<IndexUse> indexUse = Optional.empty();
     private QueryWork work;
     private long queuedNanos;
     private long elapsedNanos;
@@ -198,6 +201,16 @@ final class QueryReport implements Explanation {
                                     ? "ends " + time(end) + ", before the window starts"
                                     : "starts " + time(start) + ", after the window ends"));
         }
+    }
+
+    @Override
+    public synchronized void indexed(IndexUse use) {
+        indexUse = Optional.of(use);
+    }
+
+    /** What indexes did; empty for a query that looks only at recent data. */
+    synchronized Optional<IndexUse> indexUse() {
+        return indexUse;
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.tempo.querier.api;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tempo.querier.frontend.IndexUse;
 
 import io.tempo.querier.frontend.QueryWork;
 import io.tempo.querier.job.JobWork;
@@ -34,6 +35,7 @@ final class ReportJson {
         window.put("start", QueryReport.time(report.startNanos()));
         window.put("end", QueryReport.time(report.endNanos()));
         sources(root.putObject("sources"), report);
+        report.indexUse().ifPresent(use -> index(root.putObject("index"), use));
         jobs(root.putObject("jobs"), report);
         totals(root.putObject("totals"), report);
         return root;
@@ -65,6 +67,15 @@ final class ReportJson {
         if (!data.damaged().isEmpty()) {
             texts(node.putArray("damaged"), data.damaged());
         }
+    }
+
+    private static void index(ObjectNode node, IndexUse use) {
+        node.put("dayFiles", use.dayFiles());
+        node.put("blockIndexes", use.blockIndexes());
+        use.answered().forEach(node.putObject("answeredBlocks")::put);
+        node.put("excludedBlocks", use.excluded());
+        node.put("excludedRowGroups", use.excludedRowGroups());
+        use.scanned().forEach(node.putObject("scannedBlocks")::put);
     }
 
     private static void jobs(ObjectNode node, QueryReport report) {

@@ -182,7 +182,8 @@ final class TagApi {
                         limit(parameters),
                         maxBytes(caller),
                         window.startNanos(),
-                        window.endNanos()),
+                        window.endNanos(),
+                        parameters.usesIndex()),
                 partial);
     }
 
@@ -261,7 +262,7 @@ final class TagApi {
 
     private static SearchTagValuesV2Response valuesV2(QueryFrontend.TagAnswer<TagValues> found) {
         SearchTagValuesV2Response.Builder response = SearchTagValuesV2Response.newBuilder();
-        for (TypedValue value : found.found().values()) {
+        for (TypedValue value : found.found().sorted()) {
             response.addTagValues(value.toProto());
         }
         return response.setMetrics(metrics(found.work())).build();
@@ -284,7 +285,8 @@ final class TagApi {
                         limit,
                         maxBytes(caller),
                         window.startNanos(),
-                        window.endNanos()),
+                        window.endNanos(),
+                        parameters.usesIndex()),
                 partial);
     }
 

@@ -303,11 +303,12 @@ final class TraceApi {
                     "start must be before end: got start=" + start + " end=" + end);
         }
         return new TraceQuery(
-                id,
-                where,
-                hasStart ? nanos(start) : Long.MIN_VALUE,
-                hasEnd ? nanos(end) : Long.MAX_VALUE,
-                most);
+                        id,
+                        where,
+                        hasStart ? nanos(start) : Long.MIN_VALUE,
+                        hasEnd ? nanos(end) : Long.MAX_VALUE,
+                        most)
+                .withIndex(parameters.usesIndex());
     }
 
     /** The most generous limit of some tenants; 0 if one of them has none. */

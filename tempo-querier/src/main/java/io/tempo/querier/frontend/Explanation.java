@@ -29,6 +29,9 @@ public interface Explanation {
      */
     void opened(List<Sources> sources);
 
+    /** What indexes did before the jobs were planned. */
+    default void indexed(IndexUse use) {}
+
     /** A job did not have to be done. */
     void skipped(PlannedJob job, String reason);
 

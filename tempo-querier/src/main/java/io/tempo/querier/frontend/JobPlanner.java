@@ -12,6 +12,7 @@ import io.tempo.querier.job.Task;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Cuts a query into jobs: one for each live part or group of partitions of the span log, and one
@@ -31,14 +32,17 @@ final class JobPlanner {
     private static final long SMALL_JOB_BYTES = 1 << 20;
 
     private final Task.OfTables<?> task;
+    private final Predicate<BlockMeta> scanned;
     private final long targetBytes;
     private final int slots;
     private int mostRowGroups;
     private int mostSmallBlocks;
     private final List<PlannedJob> jobs = new ArrayList<>();
 
-    private JobPlanner(Task.OfTables<?> task, long targetBytes, int slots) {
+    private JobPlanner(
+            Task.OfTables<?> task, Predicate<BlockMeta> scanned, long targetBytes, int slots) {
         this.task = task;
+        this.scanned = scanned;
         this.targetBytes = targetBytes;
         this.slots = slots;
     }
@@ -51,7 +55,17 @@ final class JobPlanner {
      */
     static List<PlannedJob> plan(
             List<Sources> sources, Task.OfTables<?> task, long targetBytes, int slots) {
-        JobPlanner planner = new JobPlanner(task, targetBytes, Math.max(1, slots));
+        return plan(sources, task, meta -> true, targetBytes, slots);
+    }
+
+    /** Likewise, of the stored blocks only for those that are {@code scanned}. */
+    static List<PlannedJob> plan(
+            List<Sources> sources,
+            Task.OfTables<?> task,
+            Predicate<BlockMeta> scanned,
+            long targetBytes,
+            int slots) {
+        JobPlanner planner = new JobPlanner(task, scanned, targetBytes, Math.max(1, slots));
         int rowGroups = 0;
         for (Sources s : sources) {
             rowGroups += planner.rowGroups(s);
@@ -68,11 +82,15 @@ final class JobPlanner {
     private int rowGroups(Sources sources) {
         int count = 0;
         for (BlockMeta meta : sources.blocks()) {
-            if (meta.overlaps(task.startNanos(), task.endNanos())) {
+            if (needsJob(meta)) {
                 count += listedRowGroups(meta);
             }
         }
         return count;
+    }
+
+    private boolean needsJob(BlockMeta meta) {
+        return meta.overlaps(task.startNanos(), task.endNanos()) && scanned.test(meta);
     }
 
     /** Row groups by the meta alone, so that planning reads no footers. */
@@ -110,7 +128,7 @@ final class JobPlanner {
         }
         List<BlockMeta> whole = new ArrayList<>();
         for (BlockMeta meta : sources.blocks()) {
-            if (!meta.overlaps(task.startNanos(), task.endNanos())) {
+            if (!needsJob(meta)) {
                 continue;
             }
             if (listedRowGroups(meta) == 1) {

@@ -1,6 +1,7 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.search.TopTraces;
@@ -23,8 +24,8 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -45,6 +46,7 @@ public final class QueryFrontend {
     private static final long NEWEST_HEAD_START_NANOS = 5_000_000;
 
     private final SourceOpener opener;
+    private final BlockSelector selector;
     private final JobQueue queue;
     private final QueryFrontendConfig config;
     private final AnswerMemory answers;
@@ -62,6 +64,7 @@ public final class QueryFrontend {
     public QueryFrontend(
             RecentSource recent,
             BlockList blocks,
+            IndexStore indexes,
             JobQueue queue,
             QueryFrontendConfig config,
             Duration compactedBlocksReadable,
@@ -69,11 +72,12 @@ public final class QueryFrontend {
             FrontendMetrics metrics,
             Clock clock) {
         this.opener = new SourceOpener(recent, blocks, clock);
+        this.selector = new BlockSelector(indexes);
         this.queue = queue;
         this.config = config;
         this.answers = new AnswerMemory(answers);
         this.journal = new QueryJournal(config, metrics);
-        this.traces = new TraceLookup(queue, config, compactedBlocksReadable, clock);
+        this.traces = new TraceLookup(queue, selector, config, compactedBlocksReadable, clock);
     }
 
     /** The traces that match, in the order of the search. */
@@ -238,16 +242,18 @@ public final class QueryFrontend {
             throws InterruptedException {
         return answer(
                 query,
-                session -> {
-                    TagNames names = task.collector();
-                    return collect(
-                            session,
-                            task,
-                            names,
-                            found -> names.addAll(found.names()),
-                            names::isFull,
-                            partial);
-                });
+                session ->
+                        collect(
+                                session,
+                                task,
+                                new TagCollection<>(
+                                        task::collector,
+                                        (selection, names) ->
+                                                IndexedTags.collect(
+                                                        selection, task.filter(), names),
+                                        (names, found) -> names.addAll(found.names()),
+                                        TagNames::isFull),
+                                partial));
     }
 
     /** Values of a tag. */
@@ -256,31 +262,62 @@ public final class QueryFrontend {
             throws InterruptedException {
         return answer(
                 query,
-                session -> {
-                    TagValues values = task.collector();
-                    return collect(
-                            session,
-                            task,
-                            values,
-                            found -> values.addAll(found.values()),
-                            values::isFull,
-                            partial);
-                });
+                session ->
+                        collect(
+                                session,
+                                task,
+                                new TagCollection<>(
+                                        task::collector,
+                                        (selection, values) ->
+                                                IndexedTags.collect(
+                                                        selection, task.filter(), values),
+                                        (values, found) -> values.addAll(found.values()),
+                                        TagValues::isFull),
+                                partial));
     }
+
+    /** How names or values are collected from indexes, and from the answers of jobs. */
+    private record TagCollection<C, A>(
+            Supplier<C> empty,
+            IndexedTags.Collector<C> fromIndexes,
+            BiConsumer<C, A> merge,
+            Predicate<C> isFull) {}
 
     private <C, A extends Answer> TagAnswer<C> collect(
             QuerySession session,
             Task.OfTables<A> task,
+            TagCollection<C, A> tags,
+            PartialAnswers<TagAnswer<C>> partial)
+            throws InterruptedException {
+        BlockSelection selection = selector.select(session, task);
+        C collector = tags.empty.get();
+        tags.fromIndexes.collect(selection, collector);
+        if (selection.hasAnswers()) {
+            TagAnswer<C> answer =
+                    scan(session, task, selection, tags, collector, PartialAnswers.unwanted());
+            if (!tags.isFull.test(collector)) {
+                return answer;
+            }
+            // An answer that is cut has the newest tags, in an order that only a scan knows.
+            selection = selector.select(session, task);
+            collector = tags.empty.get();
+        }
+        return scan(session, task, selection, tags, collector, partial);
+    }
+
+    private <C, A extends Answer> TagAnswer<C> scan(
+            QuerySession session,
+            Task.OfTables<A> task,
+            BlockSelection selection,
+            TagCollection<C, A> tags,
             C collector,
-            Consumer<A> merge,
-            BooleanSupplier full,
             PartialAnswers<TagAnswer<C>> partial)
             throws InterruptedException {
         QueryRun.Plan plan =
                 new QueryRun.Plan(
-                        plan(session, task, config.search().targetBytesPerJob()),
-                        job -> !full.getAsBoolean(),
-                        (job, result) -> merge.accept(task.answerOf(result)),
+                        jobs(session, task, selection, config.search().targetBytesPerJob()),
+                        job -> !tags.isFull.test(collector),
+                        (job, result) -> tags.merge.accept(collector, task.answerOf(result)),
                         true, // values are kept in order of first sight, up to a limit
                         () -> 0,
                         config.search().concurrentJobs(),
@@ -313,8 +350,39 @@ public final class QueryFrontend {
         }
     }
 
-    private List<PlannedJob> plan(QuerySession session, Task.OfTables<?> task, long targetBytes) {
-        return JobPlanner.plan(session.sources(), task, targetBytes, queue.scanSlots());
+    private List<PlannedJob> plan(QuerySession session, Task.OfTables<?> task, long targetBytes)
+            throws InterruptedException {
+        return plan(session, task, selector.select(session, task), targetBytes);
+    }
+
+    /** The jobs that indexes have left, by the true times of their data, newest first. */
+    private List<PlannedJob> plan(
+            QuerySession session,
+            Task.OfTables<?> task,
+            BlockSelection selection,
+            long targetBytes) {
+        return jobs(session, task, selection, targetBytes).stream()
+                .map(selection::withTrueEnd)
+                .sorted(PlannedJob.NEWEST_FIRST)
+                .toList();
+    }
+
+    /** The jobs that indexes have left, in the order that they have without indexes. */
+    private List<PlannedJob> jobs(
+            QuerySession session,
+            Task.OfTables<?> task,
+            BlockSelection selection,
+            long targetBytes) {
+        session.query().explanation().indexed(selection.use());
+        return JobPlanner.plan(
+                        session.sources(),
+                        task,
+                        selection::isScanned,
+                        targetBytes,
+                        queue.scanSlots())
+                .stream()
+                .flatMap(job -> selection.cut(job).stream())
+                .toList();
     }
 
     private int attempts() {

@@ -44,16 +44,19 @@ public final class TraceLookup {
     private static final long MIN_ANSWER_BYTES = 256 << 10;
 
     private final JobQueue queue;
+    private final BlockSelector selector;
     private final QueryFrontendConfig config;
     private final Duration compactedBlocksReadable;
     private final Clock clock;
 
     TraceLookup(
             JobQueue queue,
+            BlockSelector selector,
             QueryFrontendConfig config,
             Duration compactedBlocksReadable,
             Clock clock) {
         this.queue = queue;
+        this.selector = selector;
         this.config = config;
         this.compactedBlocksReadable = compactedBlocksReadable;
         this.clock = clock;
@@ -100,15 +103,20 @@ public final class TraceLookup {
     }
 
     /** Where the query says that the trace may be. */
-    private List<TraceShard> shards(QuerySession session, TraceQuery query) {
+    private List<TraceShard> shards(QuerySession session, TraceQuery query)
+            throws InterruptedException {
         List<Places> places = new ArrayList<>();
         for (Sources sources : session.sources()) {
+            List<BlockMeta> blocks = blocks(sources, query);
+            if (query.usesIndex()) {
+                blocks = selector.withTrace(session.query(), blocks, query.id());
+            }
             places.add(
                     new Places(
                             sources,
                             sources.recent().stream().filter(part -> wanted(part, query)).toList(),
                             partitions(sources, query),
-                            blocks(sources, query)));
+                            blocks));
         }
         return shards(places);
     }

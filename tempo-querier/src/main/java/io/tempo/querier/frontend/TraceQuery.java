@@ -13,22 +13,33 @@ import io.tempo.core.otlp.TraceCombiner;
  * @param begin older spans were in earlier pages; {@link TraceCombiner#BEGINNING} for the first
  */
 public record TraceQuery(
-        TraceId id, Where where, long startNanos, long endNanos, long maxBytes, Span begin) {
+        TraceId id,
+        Where where,
+        long startNanos,
+        long endNanos,
+        long maxBytes,
+        Span begin,
+        boolean usesIndex) {
 
     /** A question for the first page. */
     public TraceQuery(TraceId id, Where where, long startNanos, long endNanos, long maxBytes) {
-        this(id, where, startNanos, endNanos, maxBytes, TraceCombiner.BEGINNING);
+        this(id, where, startNanos, endNanos, maxBytes, TraceCombiner.BEGINNING, true);
+    }
+
+    /** The same, with or without the use of indexes. */
+    public TraceQuery withIndex(boolean uses) {
+        return new TraceQuery(id, where, startNanos, endNanos, maxBytes, begin, uses);
     }
 
     /** The same with another limit. */
     public TraceQuery withMaxBytes(long bytes) {
-        return new TraceQuery(id, where, startNanos, endNanos, bytes, begin);
+        return new TraceQuery(id, where, startNanos, endNanos, bytes, begin, usesIndex);
     }
 
     /** The question for the rest, after a page of so many bytes. */
     TraceQuery from(Span next, long pageBytes) {
         long left = maxBytes == 0 ? 0 : maxBytes - pageBytes;
-        return new TraceQuery(id, where, startNanos, endNanos, left, next);
+        return new TraceQuery(id, where, startNanos, endNanos, left, next, usesIndex);
     }
 
     /** Which data is looked at. */

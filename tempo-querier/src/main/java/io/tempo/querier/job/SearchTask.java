@@ -1,6 +1,8 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.search.Conditions;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.SearchExecutor;
 import io.tempo.core.search.SearchRequest;
@@ -15,6 +17,7 @@ import io.tempo.core.traceql.engine.SearchStats;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * The traces that match and come first in the search's order: the newest, or those that the hint
@@ -29,6 +32,11 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     private final Limits limits;
     private final TraceSearch search;
     private final TraceOrder order;
+    private final boolean usesIndex;
+
+    /** Only the query-frontend needs it. */
+    private final Supplier<Condition> condition;
+
     private final long since;
     private final Predicate<TraceId> wanted;
 
@@ -78,9 +86,17 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 Query query = TraceQl.parseAndValidate(text.text());
                 this.search = SearchExecutor.of(query);
                 this.order = TraceOrder.of(query.hints());
+                this.usesIndex = query.hints().usesIndex();
+                this.condition = () -> Conditions.of(query);
             }
             case Question.Tags tags -> {
-                this.search = new TagSearch(tags.tags(), tags.minNanos(), tags.maxNanos());
+                TagSearch byTags = new TagSearch(tags.tags(), tags.minNanos(), tags.maxNanos());
+                this.search = byTags;
+                this.usesIndex = true;
+                this.condition =
+                        () ->
+                                Conditions.allOf(
+                                        byTags.filters().stream().map(Conditions::of).toList());
                 this.order = TraceOrder.NEWEST;
             }
         }
@@ -131,6 +147,16 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                             1,
                             Integer.MAX_VALUE);
         };
+    }
+
+    @Override
+    public boolean usesIndex() {
+        return usesIndex;
+    }
+
+    @Override
+    public Condition condition() {
+        return condition.get();
     }
 
     @Override

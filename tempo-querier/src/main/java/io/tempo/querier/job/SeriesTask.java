@@ -1,6 +1,9 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.search.Conditions;
+import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.core.traceql.metrics.MetricsPlan;
@@ -11,6 +14,7 @@ import io.tempo.core.traceql.metrics.PartialSeries;
 public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
     private final String query;
+    private final Query parsed;
     private final MetricsPlan plan;
 
     /**
@@ -20,7 +24,8 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
      */
     public SeriesTask(String query, MetricsRequest request) {
         this.query = query;
-        this.plan = MetricsPlan.of(TraceQl.parseAndValidate(query), request);
+        this.parsed = TraceQl.parseAndValidate(query);
+        this.plan = MetricsPlan.of(parsed, request);
     }
 
     public String query() {
@@ -29,6 +34,16 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
     public MetricsPlan plan() {
         return plan;
+    }
+
+    @Override
+    public boolean usesIndex() {
+        return parsed.hints().usesIndex();
+    }
+
+    @Override
+    public Condition condition() {
+        return Conditions.of(parsed);
     }
 
     @Override

@@ -2,6 +2,8 @@ package io.tempo.querier.job;
 
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
+import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.search.Conditions;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.TagQuery;
@@ -88,6 +90,11 @@ public final class SpanFilter {
     /** As it was written; "" for all spans. */
     public String text() {
         return text;
+    }
+
+    /** What a row group must have for any of its spans to match. */
+    Condition condition() {
+        return plan == null ? Condition.ALWAYS : Conditions.of(plan.pipeline());
     }
 
     /** Null for all spans. */

@@ -1,6 +1,7 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.search.Condition;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TagNames;
@@ -24,11 +25,28 @@ public record TagNamesTask(
         int limitPerScope,
         long maxBytes,
         long startNanos,
-        long endNanos)
+        long endNanos,
+        boolean usesIndex)
         implements Task.OfTables<Answer.Names> {
 
     public TagNamesTask {
         scopes = Set.copyOf(scopes);
+    }
+
+    /** A task that may use indexes. */
+    public TagNamesTask(
+            Set<AttributeScope> scopes,
+            SpanFilter filter,
+            int limitPerScope,
+            long maxBytes,
+            long startNanos,
+            long endNanos) {
+        this(scopes, filter, limitPerScope, maxBytes, startNanos, endNanos, true);
+    }
+
+    @Override
+    public Condition condition() {
+        return filter.condition();
     }
 
     /** Collects names with the limits of this. */

@@ -1,6 +1,7 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.search.Condition;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.traceql.FieldExpression;
@@ -22,8 +23,25 @@ public record TagValuesTask(
         int limit,
         long maxBytes,
         long startNanos,
-        long endNanos)
+        long endNanos,
+        boolean usesIndex)
         implements Task.OfTables<Answer.Values> {
+
+    /** A task that may use indexes. */
+    public TagValuesTask(
+            FieldExpression.Field field,
+            SpanFilter filter,
+            int limit,
+            long maxBytes,
+            long startNanos,
+            long endNanos) {
+        this(field, filter, limit, maxBytes, startNanos, endNanos, true);
+    }
+
+    @Override
+    public Condition condition() {
+        return filter.condition();
+    }
 
     /** Collects values with the limits of this. */
     public TagValues collector() {

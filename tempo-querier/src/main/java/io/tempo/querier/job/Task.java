@@ -1,6 +1,7 @@
 package io.tempo.querier.job;
 
 import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.core.index.search.Condition;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TraceCombiner;
@@ -35,6 +36,12 @@ public sealed interface Task<A extends Answer> {
 
         /** Last nanosecond of the window; unix time. */
         long endNanos();
+
+        /** Whether indexes and cached results may be used; false with {@code index=false}. */
+        boolean usesIndex();
+
+        /** What a row group must have to change the answer. */
+        Condition condition();
 
         /** Begins an answer. */
         TableVisitor<A> begin(JobControl control);

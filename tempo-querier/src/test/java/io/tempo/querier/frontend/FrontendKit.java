@@ -12,6 +12,7 @@ import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TenantId;
@@ -100,6 +101,7 @@ public final class FrontendKit {
     public final MemoryObjectStore objects = new MemoryObjectStore();
     public final BlockStore store =
             new BlockStore(objects, 1 << 24, 1 << 24, new ColumnCache(1 << 24));
+    public final IndexStore indexes = new IndexStore(store, 1 << 24);
     public final BlockList blocks = new BlockList(Clock.systemUTC());
     public final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     public final QueryFrontendConfig config;
@@ -146,6 +148,7 @@ public final class FrontendKit {
                 new QueryFrontend(
                         recent,
                         blocks,
+                        indexes,
                         queue,
                         config,
                         Duration.ofMinutes(10),

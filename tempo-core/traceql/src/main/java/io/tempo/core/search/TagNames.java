@@ -9,6 +9,7 @@ import io.tempo.core.traceql.engine.SearchStats;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -125,11 +126,18 @@ public final class TagNames {
                 });
     }
 
-    private synchronized boolean knows(AttributeScope scope, String key) {
+    /** The scopes whose keys are collected. */
+    public Set<AttributeScope> scopes() {
+        return Collections.unmodifiableSet(names.keySet());
+    }
+
+    /** Whether a key of one of the {@link #scopes} has been collected. */
+    public synchronized boolean knows(AttributeScope scope, String key) {
         return names.get(scope).contains(key);
     }
 
-    private synchronized void add(AttributeScope scope, String key) {
+    /** Adds a key of one of the {@link #scopes}, unless a limit is reached. */
+    public synchronized void add(AttributeScope scope, String key) {
         Set<String> known = names.get(scope);
         if (!full && known.add(key)) {
             bytes += key.getBytes(StandardCharsets.UTF_8).length;

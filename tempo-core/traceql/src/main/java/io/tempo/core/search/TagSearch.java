@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The search that is older than TraceQL: {@code tags}, {@code minDuration} and {@code maxDuration}.
@@ -83,6 +84,13 @@ public final class TagSearch implements TraceSearch {
         if (anywhere.isEmpty() && onOneResource.isEmpty()) {
             anywhere.add(plan(new Literal(Static.TRUE, Position.NONE)));
         }
+    }
+
+    /** Filters of which each finds spans in a matching trace. */
+    public List<Pipeline> filters() {
+        return Stream.concat(anywhere.stream(), onOneResource.stream())
+                .map(QueryPlan::pipeline)
+                .toList();
     }
 
     private void addCondition(String key, String value) {

@@ -108,13 +108,9 @@ final class TagValueReader {
     private boolean add(AttributeColumn column, byte type, long value, Bits seen) {
         return switch (type) {
             case ValueType.STRING -> addText(column.strings(), (int) value, seen);
-            case ValueType.INT -> !ints.add(value) || out.add(TypedValue.INT, Long.toString(value));
-            case ValueType.DOUBLE ->
-                    !floats.add(value)
-                            || out.add(
-                                    TypedValue.FLOAT,
-                                    GoFloat.format(Double.longBitsToDouble(value)));
-            case ValueType.BOOL -> out.add(TypedValue.BOOL, value != 0 ? "true" : "false");
+            case ValueType.INT -> !ints.add(value) || out.add(TypedValue.of(type, value));
+            case ValueType.DOUBLE -> !floats.add(value) || out.add(TypedValue.of(type, value));
+            case ValueType.BOOL -> out.add(TypedValue.of(type, value));
             case ValueType.STRING_ARRAY,
                     ValueType.INT_ARRAY,
                     ValueType.DOUBLE_ARRAY,
@@ -136,6 +132,6 @@ final class TagValueReader {
             return true;
         }
         seen.set(id);
-        return out.add(TypedValue.STRING, strings.text(id));
+        return out.add(new TypedValue(TypedValue.STRING, strings.text(id)));
     }
 }

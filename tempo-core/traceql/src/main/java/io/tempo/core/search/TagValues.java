@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +57,7 @@ public final class TagValues {
         this.filter = filter;
         this.limit = limit;
         this.maxBytes = maxBytes;
-        keywords(field).forEach(word -> add(TypedValue.KEYWORD, word));
+        keywords(field).forEach(word -> add(new TypedValue(TypedValue.KEYWORD, word)));
     }
 
     /** What the older API, whose names have no scope, means by a name. */
@@ -91,17 +92,27 @@ public final class TagValues {
     }
 
     /** Adds a value; tells whether there is room for more. */
-    synchronized boolean add(String type, String value) {
-        if (!full && values.add(new TypedValue(type, value))) {
-            bytes += value.getBytes(StandardCharsets.UTF_8).length;
+    public synchronized boolean add(TypedValue value) {
+        if (!full && values.add(value)) {
+            bytes += value.value().getBytes(StandardCharsets.UTF_8).length;
             full = limit > 0 && values.size() >= limit || maxBytes > 0 && bytes >= maxBytes;
         }
         return !full;
     }
 
+    /** Whether a value has been collected. */
+    public synchronized boolean knows(TypedValue value) {
+        return values.contains(value);
+    }
+
+    /** Whose values these are. */
+    public Field field() {
+        return field;
+    }
+
     /** Adds values that were collected elsewhere. */
     public void addAll(Collection<TypedValue> found) {
-        found.forEach(value -> add(value.type(), value.value()));
+        found.forEach(this::add);
     }
 
     /** Whether a limit is reached, so that further tables need not be looked at. */
@@ -112,6 +123,15 @@ public final class TagValues {
     /** The values so far, in order of first sight. */
     public synchronized List<TypedValue> values() {
         return new ArrayList<>(values);
+    }
+
+    /** The values so far by their text, wherever they were found; keywords keep their order. */
+    public List<TypedValue> sorted() {
+        List<TypedValue> sorted = values();
+        if (keywords(field).isEmpty()) {
+            sorted.sort(Comparator.comparing(TypedValue::value).thenComparing(TypedValue::type));
+        }
+        return sorted;
     }
 
     /** The values so far as the older API lists them: without types, sorted. */

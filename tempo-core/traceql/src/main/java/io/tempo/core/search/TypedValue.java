@@ -1,5 +1,6 @@
 package io.tempo.core.search;
 
+import io.tempo.core.model.ValueType;
 import io.tempo.core.tempopb.TagValue;
 
 /**
@@ -17,6 +18,17 @@ public record TypedValue(String type, String value) {
 
     /** A word of the language: a status or a kind. */
     public static final String KEYWORD = "keyword";
+
+    /** A number or a boolean of a column, as {@link ValueType} has it. */
+    public static TypedValue of(byte type, long value) {
+        return switch (type) {
+            case ValueType.INT -> new TypedValue(INT, Long.toString(value));
+            case ValueType.DOUBLE ->
+                    new TypedValue(FLOAT, GoFloat.format(Double.longBitsToDouble(value)));
+            case ValueType.BOOL -> new TypedValue(BOOL, value != 0 ? "true" : "false");
+            default -> throw new IllegalArgumentException("no number or boolean: type " + type);
+        };
+    }
 
     /** The value as API message. */
     public TagValue toProto() {

@@ -40,6 +40,11 @@ public record Hints(List<Hint> list) {
         return find(name).map(v -> v instanceof Static.BooleanValue b ? b.value() : null);
     }
 
+    /** False for {@code with (index=false)}, which turns off indexes and cached results. */
+    public boolean usesIndex() {
+        return findBoolean("index").orElse(true);
+    }
+
     /** The value of the first hint of that name, if it is an int. */
     public Optional<Long> findInt(String name) {
         return find(name).map(v -> v instanceof Static.IntValue i ? i.value() : null);

@@ -2,11 +2,13 @@ package io.tempo.core.storage.blocks;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.micrometer.core.instrument.MeterRegistry;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -16,7 +18,7 @@ import java.util.function.ToIntFunction;
  * for the same meanwhile wait for that, and nobody else does: no lock is held while something is
  * read. Failures are not kept. Thread-safe.
  */
-final class SharedReads<K, V> {
+public final class SharedReads<K, V> {
 
     private final Cache<K, Read> reads;
 
@@ -24,7 +26,7 @@ final class SharedReads<K, V> {
      * @param maxBytes weight of all that is kept
      * @param weigher bytes that a value takes
      */
-    SharedReads(long maxBytes, ToIntFunction<V> weigher) {
+    public SharedReads(long maxBytes, ToIntFunction<V> weigher) {
         this.reads =
                 Caffeine.newBuilder()
                         .maximumWeight(maxBytes)
@@ -69,7 +71,7 @@ final class SharedReads<K, V> {
      * @param read blocks; throws {@link IOException} or what is unchecked
      * @throws InterruptedIOException if this thread is interrupted while another one reads
      */
-    V get(K key, Callable<V> read) throws IOException {
+    public V get(K key, Callable<V> read) throws IOException {
         while (true) {
             Read shared = reads.get(key, k -> new Read(k, read));
             // Does nothing if another thread has begun.
@@ -88,6 +90,12 @@ final class SharedReads<K, V> {
         }
     }
 
+    /** What is kept under a key; null if nothing is, or it is still being read. */
+    public V find(K key) {
+        Read shared = reads.policy().getIfPresentQuietly(key);
+        return shared != null && shared.state() == Future.State.SUCCESS ? shared.resultNow() : null;
+    }
+
     private static IOException failure(Throwable cause) {
         return switch (cause) {
             case IOException io -> io;
@@ -98,16 +106,21 @@ final class SharedReads<K, V> {
     }
 
     /** Forgets what is kept under some keys; what is being read of them will not be kept. */
-    void forget(Predicate<K> keys) {
+    public void forget(Predicate<K> keys) {
         reads.asMap().keySet().removeIf(keys);
     }
 
-    void forget(K key) {
+    public void forget(K key) {
         reads.invalidate(key);
     }
 
     void forgetAll() {
         reads.invalidateAll();
+    }
+
+    /** Measures the cache under a role of {@code tempodb_cache_requests_total}. */
+    public void bind(MeterRegistry registry, String role) {
+        bind(new CacheMetrics(registry), role);
     }
 
     /** Measures the cache. */

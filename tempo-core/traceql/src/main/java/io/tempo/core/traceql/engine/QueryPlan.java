@@ -89,6 +89,11 @@ public final class QueryPlan {
                 && !bool.value();
     }
 
+    /** The stages that find spans. */
+    public Pipeline pipeline() {
+        return pipeline;
+    }
+
     /** The fields that the query reads, in the order that it mentions them. */
     public List<FieldExpression.Field> fields() {
         return displayed.mentioned();

@@ -1,0 +1,86 @@
+package io.tempo.core.index;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexFile.Member;
+import io.tempo.core.index.file.IndexPart;
+import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.index.search.TimesPart;
+import io.tempo.core.index.search.ValuesPart;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
+
+/** Writes index files with all their parts. */
+final class IndexParts {
+    /**
+     * In the order in which they see a row group. {@link ValuesPart} is last, because it releases
+     * the columns of attributes as it goes.
+     */
+    static final List<IndexPart> ALL = List.of(new TimesPart(), new ValuesPart());
+
+    private IndexParts() {}
+
+    /** Writes the index of a block; returns its size. Reads one row group at a time. */
+    static long writeBlock(
+            BlockReader block, OutputStream out, long memoryBytes, BooleanSupplier cancelled)
+            throws IOException {
+        BlockMeta meta = block.meta();
+        int rowGroups = block.rowGroupCount();
+        if (rowGroups > IndexFile.MAX_ROW_GROUPS) {
+            throw new IOException(
+                    "block %s has %d row groups, an index has at most %d"
+                            .formatted(meta.blockId(), rowGroups, IndexFile.MAX_ROW_GROUPS));
+        }
+        // Two parts have large builders.
+        List<IndexPart.Builder> builders =
+                ALL.stream().map(part -> part.builder(block, memoryBytes / 2)).toList();
+        try {
+            for (int rowGroup = 0; rowGroup < rowGroups; rowGroup++) {
+                TraceTable table = block.table(rowGroup);
+                for (IndexPart.Builder builder : builders) {
+                    if (cancelled.getAsBoolean()) {
+                        throw new CancellationException("indexing was cancelled");
+                    }
+                    builder.add(rowGroup, table);
+                }
+            }
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+        IndexWriter writer = new IndexWriter(out, cancelled);
+        for (IndexPart.Builder builder : builders) {
+            builder.write(writer);
+        }
+        return writer.finish(
+                List.of(
+                        new Member(
+                                meta.blockId(), meta.size(), meta.totalObjects(), 0, rowGroups)));
+    }
+
+    /** Writes a day file from the indexes of single blocks; returns its size. */
+    static long writeDay(
+            List<IndexFile> blocks, OutputStream out, long memoryBytes, BooleanSupplier cancelled)
+            throws IOException {
+        IndexWriter writer = new IndexWriter(out, cancelled);
+        for (IndexPart part : ALL) {
+            part.merge(blocks, writer, memoryBytes);
+        }
+        List<Member> members = new ArrayList<>();
+        int first = 0;
+        for (IndexFile block : blocks) {
+            Member own = block.members().getFirst();
+            members.add(
+                    new Member(own.block(), own.dataBytes(), own.traces(), first, own.rowGroups()));
+            first += own.rowGroups();
+        }
+        return writer.finish(members);
+    }
+}

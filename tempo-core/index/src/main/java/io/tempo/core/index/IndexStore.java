@@ -1,0 +1,356 @@
+package io.tempo.core.index;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.index.file.DamagedIndexException;
+import io.tempo.core.index.file.IndexCache;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexFile.Member;
+import io.tempo.core.index.file.IndexVersionException;
+import io.tempo.core.index.file.Weighed;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.storage.Concurrently;
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.ObjectOutput;
+import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.blocks.BlockStore;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The index files of an object store. Thread-safe.
+ *
+ * <ul>
+ *   <li>{@code <tenant>/<block>/spans.idx}: the index of a block, deleted with its folder
+ *   <li>{@code @index/<tenant>/<day>-<uuid>.idx}: a day file
+ *   <li>{@code @index/<tenant>/catalog}: which of these there are; queries use no others
+ * </ul>
+ *
+ * <p>Methods that take {@code cancelled} throw {@link CancellationException} once it says yes, and
+ * then leave no file.
+ */
+public final class IndexStore {
+    /** The name of a block's index in its folder. */
+    public static final String BLOCK_INDEX = "spans.idx";
+
+    /** The top folder of day files and catalogs. No tenant can have its name. */
+    public static final String FOLDER = "@index/";
+
+    private static final Logger log = LoggerFactory.getLogger(IndexStore.class);
+    private static final String CATALOG = "catalog";
+    private static final String DAY_SUFFIX = ".idx";
+    private static final Duration CATALOG_LIFETIME = Duration.ofSeconds(15);
+    private static final int CONCURRENT_READS = 16;
+
+    private final BlockStore blocks;
+    private final ObjectStore objects;
+    private final long cacheBytes;
+    private final IndexCache cache;
+
+    private record ReadCatalog(IndexCatalog catalog, long readNanos) implements Weighed {
+        @Override
+        public long memoryBytes() {
+            return catalog.memoryBytes();
+        }
+    }
+
+    /**
+     * The indexes of some blocks.
+     *
+     * @param cacheBytes for catalogs, heads and decoded pages
+     */
+    public IndexStore(BlockStore blocks, long cacheBytes) {
+        this.blocks = blocks;
+        this.objects = blocks.objects();
+        this.cacheBytes = cacheBytes;
+        this.cache = new IndexCache(cacheBytes);
+    }
+
+    /** Measures the cache, with the role {@code index}. */
+    public void bindMetrics(MeterRegistry registry) {
+        cache.bindMetrics(registry);
+    }
+
+    public long cacheBytes() {
+        return cacheBytes;
+    }
+
+    /** The day whose file a block belongs in: the UTC day of its end. */
+    public static LocalDate dayOf(BlockMeta meta) {
+        return LocalDate.ofInstant(meta.endTime(), ZoneOffset.UTC);
+    }
+
+    static String blockKey(String tenant, UUID block) {
+        return tenant + '/' + block + '/' + BLOCK_INDEX;
+    }
+
+    static String folder(String tenant) {
+        return FOLDER + tenant + '/';
+    }
+
+    // ---- writing ----
+
+    /**
+     * Makes and stores the index of a finished block, whose meta need not be published yet.
+     *
+     * @param memoryBytes heap that this may take, beside the columns of one row group
+     * @throws IOException if the block cannot be read or the index cannot be stored
+     */
+    public IndexEntry writeBlockIndex(BlockMeta meta, long memoryBytes, BooleanSupplier cancelled)
+            throws IOException {
+        // A cache of its own, so that indexing does not evict what queries need.
+        BlockReader block =
+                BlockReader.open(meta, blocks.source(meta), new ColumnCache(memoryBytes / 4));
+        String key = blockKey(meta.tenantId(), meta.blockId());
+        try (ObjectOutput out = objects.create(key)) {
+            long size = IndexParts.writeBlock(block, out, memoryBytes * 3 / 4, cancelled);
+            commit(out, cancelled);
+            cache.forget(Set.of(key));
+            return new IndexEntry(key, size, List.of(meta.blockId()));
+        }
+    }
+
+    /**
+     * Merges the indexes of blocks into a new day file. The result names the blocks that are in it.
+     * Left out are those without a usable index, and the last ones if the memory does not suffice.
+     * A block's index that proves to be damaged or stale is deleted, so that it is made again.
+     *
+     * @throws IOException if the store fails
+     */
+    public IndexEntry writeDayFile(
+            TenantId tenant,
+            LocalDate day,
+            List<BlockMeta> members,
+            long memoryBytes,
+            BooleanSupplier cancelled)
+            throws IOException {
+        List<IndexFile> files = openForMerge(members, memoryBytes / 2);
+        String key = folder(tenant.value()) + day + '-' + UUID.randomUUID() + DAY_SUFFIX;
+        while (true) {
+            try (ObjectOutput out = objects.create(key)) {
+                long size = IndexParts.writeDay(files, out, memoryBytes / 2, cancelled);
+                commit(out, cancelled);
+                return new IndexEntry(
+                        key,
+                        size,
+                        files.stream().map(file -> file.members().getFirst().block()).toList());
+            } catch (DamagedIndexException e) {
+                if (!files.removeIf(file -> file.key().equals(e.key()))) {
+                    throw e;
+                }
+                discard(e);
+            }
+        }
+    }
+
+    /** The last check keeps a file from appearing after a redaction has revoked its job. */
+    private static void commit(ObjectOutput out, BooleanSupplier cancelled) throws IOException {
+        if (cancelled.getAsBoolean()) {
+            throw new CancellationException("indexing was cancelled");
+        }
+        out.commit();
+    }
+
+    private List<IndexFile> openForMerge(List<BlockMeta> members, long memoryBytes)
+            throws IOException {
+        List<IndexFile> files = new ArrayList<>();
+        long bytes = 0;
+        int rowGroups = 0;
+        for (int from = 0; from < members.size(); from += CONCURRENT_READS) {
+            List<BlockMeta> some =
+                    members.subList(from, Math.min(members.size(), from + CONCURRENT_READS));
+            Map<UUID, IndexFile> opened = new ConcurrentHashMap<>();
+            Concurrently.forEach(some, CONCURRENT_READS, meta -> openForMerge(meta, opened));
+            for (BlockMeta meta : some) {
+                IndexFile file = opened.get(meta.blockId());
+                if (file != null) {
+                    bytes += file.memoryBytes();
+                    rowGroups += file.rowGroups();
+                    if (bytes > memoryBytes || rowGroups > IndexFile.MAX_ROW_GROUPS) {
+                        return files;
+                    }
+                    files.add(file);
+                }
+            }
+        }
+        return files;
+    }
+
+    private void openForMerge(BlockMeta meta, Map<UUID, IndexFile> opened) throws IOException {
+        String key = blockKey(meta.tenantId(), meta.blockId());
+        try {
+            IndexFile file = IndexFile.open(key, objects.open(key), cache);
+            if (file.members().size() != 1 || file.memberOf(meta) < 0) {
+                throw new DamagedIndexException(key, "it was made from other data");
+            }
+            opened.put(meta.blockId(), file);
+        } catch (NoSuchObjectException | IndexVersionException e) {
+            log.debug("block {} is left out of its day file: {}", meta.blockId(), e.getMessage());
+        } catch (DamagedIndexException e) {
+            discard(e);
+        }
+    }
+
+    private void discard(DamagedIndexException damage) throws IOException {
+        log.warn("{}; deleting it so that it is made again", damage.getMessage());
+        objects.purge(damage.key());
+        cache.forget(Set.of(damage.key()));
+    }
+
+    /** Deletes a file for good; fine if it is gone already. */
+    public void delete(IndexEntry entry) throws IOException {
+        objects.purge(entry.key());
+        cache.forget(Set.of(entry.key()));
+    }
+
+    // ---- which files there are ----
+
+    /** The tenants that have a catalog or day files. */
+    public List<TenantId> tenants() throws IOException {
+        List<TenantId> tenants = new ArrayList<>();
+        for (String folder : objects.listFolders(FOLDER)) {
+            try {
+                tenants.add(new TenantId(folder));
+            } catch (IllegalArgumentException notATenant) {
+                log.debug("{}{} is no tenant's folder", FOLDER, folder);
+            }
+        }
+        return tenants;
+    }
+
+    /**
+     * The files that a tenant has now, by two listings and the heads of its day files. A day file
+     * that is damaged or of another version is listed without blocks.
+     */
+    public IndexCatalog survey(TenantId tenant) throws IOException {
+        List<IndexEntry> entries = new ArrayList<>();
+        for (ObjectInfo object : objects.list(tenant.value() + '/')) {
+            if (object.key().endsWith('/' + BLOCK_INDEX)) {
+                BlockStore.blockOf(object.key())
+                        .map(block -> new IndexEntry(object.key(), object.size(), List.of(block)))
+                        .ifPresent(entries::add);
+            }
+        }
+        Set<IndexEntry> dayFiles = ConcurrentHashMap.newKeySet();
+        Concurrently.forEach(
+                objects.list(folder(tenant.value())).stream()
+                        .filter(object -> object.key().endsWith(DAY_SUFFIX))
+                        .toList(),
+                CONCURRENT_READS,
+                object -> survey(object, dayFiles));
+        entries.addAll(dayFiles);
+        return IndexCatalog.of(entries);
+    }
+
+    private void survey(ObjectInfo object, Set<IndexEntry> found) throws IOException {
+        IndexEntry unread = new IndexEntry(object.key(), object.size(), List.of());
+        try {
+            List<UUID> members = open(unread).members().stream().map(Member::block).toList();
+            found.add(new IndexEntry(object.key(), object.size(), members));
+        } catch (NoSuchObjectException e) {
+            log.debug("{} was deleted while it was listed", object.key());
+        } catch (DamagedIndexException | IndexVersionException e) {
+            log.warn("{}", e.getMessage());
+            found.add(unread);
+        }
+    }
+
+    /** Stores a tenant's catalog for all query-frontends; deletes it if it is empty. */
+    public void publish(TenantId tenant, IndexCatalog catalog) throws IOException {
+        String key = folder(tenant.value()) + CATALOG;
+        if (catalog.entries().isEmpty()) {
+            objects.delete(key);
+        } else {
+            objects.put(key, catalog.encode());
+        }
+        ReadCatalog before = cache.find(key, CATALOG, ReadCatalog.class);
+        cache.forget(key, CATALOG);
+        forgetRemoved(before, catalog);
+    }
+
+    /**
+     * The published catalog of a tenant, at most 15 seconds old; empty if there is none or it
+     * cannot be read.
+     */
+    public IndexCatalog catalog(TenantId tenant) {
+        String key = folder(tenant.value()) + CATALOG;
+        ReadCatalog before = cache.find(key, CATALOG, ReadCatalog.class);
+        if (before != null) {
+            if (System.nanoTime() - before.readNanos < CATALOG_LIFETIME.toNanos()) {
+                return before.catalog;
+            }
+            cache.forget(key, CATALOG);
+        }
+        try {
+            return cache.get(key, CATALOG, ReadCatalog.class, () -> read(tenant, key, before))
+                    .catalog;
+        } catch (IOException e) {
+            log.debug("reading {} failed: {}", key, e.getMessage());
+            return IndexCatalog.EMPTY;
+        }
+    }
+
+    private ReadCatalog read(TenantId tenant, String key, ReadCatalog before) throws IOException {
+        IndexCatalog catalog = IndexCatalog.EMPTY;
+        try {
+            catalog = IndexCatalog.decode(tenant.value(), objects.get(key));
+        } catch (NoSuchObjectException e) {
+            log.debug("tenant {} has no index files", tenant);
+        } catch (IOException e) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw e;
+            }
+            log.warn("reading {} failed, queries scan the blocks: {}", key, e.getMessage());
+        }
+        forgetRemoved(before, catalog);
+        return new ReadCatalog(catalog, System.nanoTime());
+    }
+
+    /** Values of deleted spans must not stay in memory. */
+    private void forgetRemoved(ReadCatalog before, IndexCatalog now) {
+        if (before != null) {
+            Set<String> removed = new HashSet<>();
+            before.catalog.entries().forEach(entry -> removed.add(entry.key()));
+            now.entries().forEach(entry -> removed.remove(entry.key()));
+            cache.forget(removed);
+        }
+    }
+
+    // ---- reading ----
+
+    /**
+     * Opens a file. Its head is cached.
+     *
+     * @throws IOException if it is missing, damaged or of another version
+     */
+    public IndexFile open(IndexEntry entry) throws IOException {
+        return cache.get(
+                entry.key(),
+                entry.size(),
+                IndexFile.class,
+                () -> IndexFile.open(entry.key(), objects.open(entry.key(), entry.size()), cache));
+    }
+
+    /** Drops what is cached of a file that could not be read: it may have been made again. */
+    public void forget(IndexFile file) {
+        cache.forget(Set.of(file.key()));
+    }
+}

@@ -1,0 +1,52 @@
+package io.tempo.core.index.file;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.storage.blocks.SharedReads;
+
+import java.io.IOException;
+import java.util.Set;
+import java.util.concurrent.Callable;
+
+/** Catalogs, heads and decoded pages of index files, within one budget. Thread-safe. */
+public final class IndexCache {
+    private static final int ENTRY_BYTES = 400;
+
+    private final SharedReads<Key, Weighed> reads;
+
+    private record Key(String object, Object item) {}
+
+    public IndexCache(long maxBytes) {
+        reads =
+                new SharedReads<>(
+                        maxBytes,
+                        value ->
+                                Math.clamp(
+                                        value.memoryBytes() + ENTRY_BYTES, 0, Integer.MAX_VALUE));
+    }
+
+    /** An item of an object. Of several threads that miss it, one reads it. */
+    public <T extends Weighed> T get(String object, Object item, Class<T> type, Callable<T> read)
+            throws IOException {
+        return type.cast(reads.get(new Key(object, item), read::call));
+    }
+
+    /** An item of an object; null if it is not cached. */
+    public <T extends Weighed> T find(String object, Object item, Class<T> type) {
+        return type.cast(reads.find(new Key(object, item)));
+    }
+
+    public void forget(String object, Object item) {
+        reads.forget(new Key(object, item));
+    }
+
+    /** Drops all items of some objects. */
+    public void forget(Set<String> objects) {
+        if (!objects.isEmpty()) {
+            reads.forget(key -> objects.contains(key.object));
+        }
+    }
+
+    public void bindMetrics(MeterRegistry registry) {
+        reads.bind(registry, "index");
+    }
+}

@@ -1,0 +1,122 @@
+package io.tempo.core.index.file;
+
+import io.tempo.core.index.file.IndexFile.Member;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.CRC32C;
+
+/**
+ * The head of an index file: its blocks, and where the pages of its parts are.
+ *
+ * @param parts the pages of each part, in the order of their numbers
+ */
+record IndexHead(List<Member> members, Map<String, List<Page>> parts) {
+    /** The last bytes of a file: length and checksum of the head, version, magic number. */
+    static final int TRAILER_BYTES = 4 * Integer.BYTES;
+
+    static final int VERSION = 1;
+
+    /** The bytes {@code TIDX}. */
+    static final int MAGIC = 0x58444954;
+
+    /** The most bytes of a page or a head, stored or decompressed. */
+    static final int MAX_PAGE_BYTES = 1 << 26;
+
+    /**
+     * Where a page is.
+     *
+     * @param length bytes in the file
+     * @param rawLength bytes of its content; greater than {@code length} if it is compressed
+     * @param checksum CRC-32C of the bytes in the file
+     */
+    record Page(long offset, int length, int rawLength, int checksum) {
+        long end() {
+            return offset + length;
+        }
+    }
+
+    static int checksum(ByteBuffer bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes.duplicate());
+        return (int) crc.getValue();
+    }
+
+    /** The head, followed by the trailer. */
+    byte[] encode() {
+        PageOutput out = new PageOutput();
+        out.writeVarint(members.size());
+        for (Member member : members) {
+            out.writeUuid(member.block());
+            out.writeVarint(member.dataBytes());
+            out.writeVarint(member.traces());
+            out.writeVarint(member.rowGroups());
+        }
+        out.writeVarint(parts.size());
+        parts.forEach(
+                (name, pages) -> {
+                    out.writeText(name);
+                    out.writeVarint(pages.size());
+                    long end = 0;
+                    for (Page page : pages) {
+                        out.writeZigzag(page.offset - end);
+                        out.writeVarint(page.length);
+                        out.writeVarint(page.rawLength - page.length);
+                        out.writeInt(page.checksum);
+                        end = page.end();
+                    }
+                });
+        byte[] head = out.toByteArray();
+        out.writeInt(head.length);
+        out.writeInt(checksum(ByteBuffer.wrap(head)));
+        out.writeInt(VERSION);
+        out.writeInt(MAGIC);
+        return out.toByteArray();
+    }
+
+    /**
+     * Reads a head without its trailer.
+     *
+     * @param pagesEnd the offset of the head in its file
+     */
+    static IndexHead decode(PageInput in, long pagesEnd) throws IOException {
+        List<Member> members = new ArrayList<>();
+        int first = 0;
+        for (int count = in.readCount(); count > 0; count--) {
+            Member member =
+                    new Member(
+                            in.readUuid(),
+                            in.readVarint(),
+                            in.readVarint(),
+                            first,
+                            in.readVarint(IndexFile.MAX_ROW_GROUPS - first));
+            members.add(member);
+            first = member.endRowGroup();
+        }
+        Map<String, List<Page>> parts = new LinkedHashMap<>();
+        for (int count = in.readCount(); count > 0; count--) {
+            parts.put(in.readText(), decodePages(in, pagesEnd));
+        }
+        return new IndexHead(List.copyOf(members), parts);
+    }
+
+    private static List<Page> decodePages(PageInput in, long pagesEnd) throws IOException {
+        List<Page> pages = new ArrayList<>();
+        long end = 0;
+        for (int count = in.readCount(); count > 0; count--) {
+            long offset = end + in.readZigzag();
+            int length = in.readVarint(MAX_PAGE_BYTES);
+            int rawLength = length + in.readVarint(MAX_PAGE_BYTES - length);
+            if (offset < 0 || offset > pagesEnd - length) {
+                throw new IOException("a page at offset " + offset + " is outside of the file");
+            }
+            pages.add(new Page(offset, length, rawLength, in.readInt()));
+            end = offset + length;
+        }
+        return pages;
+    }
+}

@@ -1,0 +1,39 @@
+package io.tempo.core.index.search;
+
+import io.tempo.core.model.TraceId;
+import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.Static;
+import io.tempo.core.traceql.engine.TextComparison;
+
+import java.util.List;
+
+/**
+ * What a row group must have for a query to find anything in it; {@link Conditions} derives it. The
+ * parts of a condition need not hold for the same span. Immutable.
+ */
+public sealed interface Condition {
+    /** Excludes nothing. */
+    Condition ALWAYS = new AllOf(List.of());
+
+    /** Every operand holds. */
+    record AllOf(List<Condition> operands) implements Condition {}
+
+    /** Some operand holds. */
+    record AnyOf(List<Condition> operands) implements Condition {}
+
+    /** There is a field with this name in the summary. */
+    record Exists(String field) implements Condition {}
+
+    /**
+     * A value of the field, or an element of one, compares so.
+     *
+     * @param operator {@code =}, {@code =~} or an ordering
+     * @param literal a string, a number or a boolean
+     * @param text the comparison for a string literal; null for others
+     */
+    record Comparison(String field, Operator operator, Static literal, TextComparison text)
+            implements Condition {}
+
+    /** There are spans of this trace. */
+    record HasTrace(TraceId id) implements Condition {}
+}

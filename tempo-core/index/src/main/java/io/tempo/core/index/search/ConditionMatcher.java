@@ -1,0 +1,199 @@
+package io.tempo.core.index.search;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.search.Condition.Comparison;
+import io.tempo.core.model.ValueType;
+import io.tempo.core.storage.Concurrently;
+import io.tempo.core.traceql.Intrinsic;
+import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.Static;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Finds the row groups of a file in which a condition may hold. It may keep a row group wrongly,
+ * but never drops one wrongly. A comparison reads at most a page of values and a page of needles.
+ * Thread-safe.
+ */
+final class ConditionMatcher {
+    /** Alternatives whose pages are read at the same time. */
+    private static final int CONCURRENT_ALTERNATIVES = 8;
+
+    /** From here on, different integers can become the same float. */
+    private static final double INEXACT = 0x1p53;
+
+    private final IndexFile file;
+    private final Summary summary;
+
+    ConditionMatcher(IndexFile file) throws IOException {
+        this.file = file;
+        this.summary = Summary.of(file);
+    }
+
+    /** Those of some row groups in which it may hold; a new set. */
+    BitSet matching(Condition condition, BitSet among) throws IOException {
+        if (among.isEmpty()) {
+            return new BitSet();
+        }
+        return switch (condition) {
+            case Condition.AllOf all -> allOf(all.operands(), among);
+            case Condition.AnyOf any -> anyOf(any.operands(), among);
+            case Condition.Exists exists -> {
+                BitSet kept = RowGroups.without(among, summary.coverage().fields());
+                kept.or(RowGroups.both(among, presence(exists.field()).present()));
+                yield kept;
+            }
+            case Comparison comparison -> compare(comparison, among);
+            case Condition.HasTrace trace ->
+                    byNeedles(Needles.hash(trace.id()), among, summary.coverage().traceIds());
+        };
+    }
+
+    private BitSet allOf(List<Condition> operands, BitSet among) throws IOException {
+        BitSet kept = RowGroups.copy(among);
+        for (Condition operand :
+                operands.stream().sorted(Comparator.comparing(each -> !isRare(each))).toList()) {
+            kept = matching(operand, kept);
+        }
+        return kept;
+    }
+
+    /** Whether it probably excludes nearly everything, so that no other pages are read. */
+    private boolean isRare(Condition condition) {
+        return switch (condition) {
+            case Condition.AllOf all -> all.operands().stream().anyMatch(this::isRare);
+            case Condition.AnyOf any -> any.operands().stream().allMatch(this::isRare);
+            case Condition.Exists exists -> presence(exists.field()).present().isEmpty();
+            case Comparison comparison -> {
+                FieldPresence field = presence(comparison.field());
+                yield comparison.operator() == Operator.EQUAL
+                        && field.present().equals(field.unlisted());
+            }
+            case Condition.HasTrace _ -> true;
+        };
+    }
+
+    private BitSet anyOf(List<Condition> operands, BitSet among) throws IOException {
+        BitSet kept = new BitSet();
+        Concurrently.forEach(
+                operands,
+                CONCURRENT_ALTERNATIVES,
+                operand -> {
+                    BitSet matching = matching(operand, among);
+                    synchronized (kept) {
+                        kept.or(matching);
+                    }
+                });
+        return kept;
+    }
+
+    private FieldPresence presence(String name) {
+        Summary.Field field = summary.fields().get(name);
+        return field == null ? new FieldPresence() : field.presence();
+    }
+
+    private BitSet compare(Comparison comparison, BitSet among) throws IOException {
+        FieldPresence field = presence(comparison.field());
+        BitSet present = RowGroups.both(among, field.present());
+        BitSet unlisted = RowGroups.both(present, field.unlisted());
+        BitSet unknown = RowGroups.without(among, summary.coverage().fields());
+
+        BitSet kept = byValues(comparison, RowGroups.without(present, unlisted));
+        if (comparison.operator() == Operator.REGEX) {
+            kept.or(RowGroups.both(present, field.encoded()));
+        }
+        BitSet hashed = new BitSet();
+        if (comparison.operator() == Operator.EQUAL && !isDuration(comparison.field())) {
+            hashed.or(RowGroups.without(unlisted, field.unhashed()));
+            hashed.or(RowGroups.both(unknown, summary.coverage().values()));
+            kept.or(byNeedles(hash(comparison.literal()), hashed, hashed));
+        }
+        kept.or(byBounds(comparison, RowGroups.without(unlisted, hashed)));
+        kept.or(RowGroups.without(unknown, hashed));
+        return kept;
+    }
+
+    private static boolean isDuration(String field) {
+        return FieldNames.DURATIONS.keySet().stream().map(Intrinsic::text).anyMatch(field::equals);
+    }
+
+    private static long hash(Static literal) {
+        return switch (literal) {
+            case Static.StringValue(String value) -> {
+                byte[] text = value.getBytes(UTF_8);
+                yield Needles.hash(text, 0, text.length);
+            }
+            case Static.BooleanValue(boolean value) -> Needles.hash(value);
+            default -> Needles.hash(literal.number());
+        };
+    }
+
+    /** Keeps the row groups that have the needle, and those whose needles do not tell. */
+    private BitSet byNeedles(long hash, BitSet among, BitSet hashed) throws IOException {
+        BitSet kept = RowGroups.without(among, hashed);
+        if (among.intersects(hashed)) {
+            kept.or(RowGroups.both(among, NeedleSet.find(file, hash)));
+        }
+        return kept;
+    }
+
+    private BitSet byValues(Comparison comparison, BitSet listed) throws IOException {
+        BitSet kept = new BitSet();
+        if (!listed.isEmpty()) {
+            summary.values(file, comparison.field())
+                    .values()
+                    .forEach(
+                            (value, rowGroups) -> {
+                                if (rowGroups.intersects(listed) && mayHold(comparison, value)) {
+                                    kept.or(rowGroups);
+                                }
+                            });
+            kept.and(listed);
+        }
+        return kept;
+    }
+
+    private BitSet byBounds(Comparison comparison, BitSet unlisted) throws IOException {
+        if (unlisted.isEmpty() || !comparison.literal().type().isNumeric()) {
+            return unlisted;
+        }
+        BitSet kept = new BitSet();
+        summary.values(file, comparison.field())
+                .bounds()
+                .forEach(
+                        (rowGroup, bounds) ->
+                                kept.set(
+                                        rowGroup, mayHold(comparison, bounds.min(), bounds.max())));
+        kept.and(unlisted);
+        return kept;
+    }
+
+    private static boolean mayHold(Comparison comparison, Scalar value) {
+        return switch (comparison.literal()) {
+            case Static.StringValue _ ->
+                    value.type() == ValueType.STRING
+                            && comparison.text().test(value.text().toByteArray());
+            case Static.BooleanValue(boolean wanted) ->
+                    value.type() == ValueType.BOOL && (value.bits() != 0) == wanted;
+            default -> value.isNumber() && mayHold(comparison, value.number(), value.number());
+        };
+    }
+
+    /** Whether it may hold for a number in a range. Rounding to floats keeps the order. */
+    private static boolean mayHold(Comparison comparison, double min, double max) {
+        double literal = comparison.literal().number();
+        boolean isExact = Math.abs(literal) < INEXACT;
+        return switch (comparison.operator()) {
+            case LESS -> isExact ? min < literal : min <= literal;
+            case LESS_EQUAL -> min <= literal;
+            case GREATER -> isExact ? max > literal : max >= literal;
+            case GREATER_EQUAL -> max >= literal;
+            default -> min <= literal && literal <= max;
+        };
+    }
+}

@@ -1,0 +1,193 @@
+package io.tempo.core.index.search;
+
+import io.tempo.core.index.search.Condition.AllOf;
+import io.tempo.core.index.search.Condition.AnyOf;
+import io.tempo.core.index.search.Condition.Comparison;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.FieldExpression.BinaryOperation;
+import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.FieldExpression.IntrinsicField;
+import io.tempo.core.traceql.FieldExpression.Literal;
+import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.Intrinsic;
+import io.tempo.core.traceql.MetricsExpression;
+import io.tempo.core.traceql.MetricsMath;
+import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.SpansetExpression;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
+import io.tempo.core.traceql.SpansetOperator;
+import io.tempo.core.traceql.Stage;
+import io.tempo.core.traceql.Static;
+import io.tempo.core.traceql.UnaryOperator;
+import io.tempo.core.traceql.engine.TextComparison;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Derives the {@link Condition} of a query. Negations exclude nothing. Neither does a stage whose
+ * evaluation can fail, such as one with a division: the error is part of the answer.
+ */
+public final class Conditions {
+    private boolean mayFail;
+
+    private Conditions() {}
+
+    /** The condition of a validated query: a search, or metrics of one or more pipelines. */
+    public static Condition of(Query query) {
+        return switch (query.body()) {
+            case Pipeline pipeline -> of(pipeline);
+            case MetricsExpression.MetricsQuery metrics -> of(metrics.pipeline());
+            case MetricsMath math -> ofMetrics(math.expression());
+        };
+    }
+
+    private static Condition ofMetrics(MetricsExpression expression) {
+        return switch (expression) {
+            case MetricsExpression.MetricsQuery metrics -> of(metrics.pipeline());
+            case MetricsExpression.MetricsOperation operation ->
+                    anyOf(List.of(ofMetrics(operation.left()), ofMetrics(operation.right())));
+            case MetricsExpression.MetricsConstant _ -> anyOf(List.of());
+        };
+    }
+
+    /** The condition of the stages of a validated pipeline that filter before all others. */
+    public static Condition of(Pipeline pipeline) {
+        Conditions conditions = new Conditions();
+        List<Condition> stages = new ArrayList<>();
+        for (Stage stage : pipeline.stages()) {
+            if (!(stage instanceof SpansetExpression spanset)) {
+                break;
+            }
+            Condition condition = conditions.ofSpanset(spanset);
+            if (conditions.mayFail) {
+                break;
+            }
+            stages.add(condition);
+        }
+        return allOf(stages);
+    }
+
+    public static Condition allOf(List<Condition> operands) {
+        List<Condition> flat = new ArrayList<>();
+        for (Condition operand : operands) {
+            flat.addAll(operand instanceof AllOf all ? all.operands() : List.of(operand));
+        }
+        return flat.size() == 1 ? flat.getFirst() : new AllOf(List.copyOf(flat));
+    }
+
+    public static Condition anyOf(List<Condition> operands) {
+        if (operands.contains(Condition.ALWAYS)) {
+            return Condition.ALWAYS;
+        }
+        List<Condition> flat = new ArrayList<>();
+        for (Condition operand : operands) {
+            flat.addAll(operand instanceof AnyOf any ? any.operands() : List.of(operand));
+        }
+        return flat.size() == 1 ? flat.getFirst() : new AnyOf(List.copyOf(flat));
+    }
+
+    private Condition ofSpanset(SpansetExpression expression) {
+        return switch (expression) {
+            case SpansetFilter filter -> ofExpression(filter.expression());
+            case SpansetOperation(SpansetOperator operator, var left, var right, _) -> {
+                List<Condition> both = List.of(ofSpanset(left), ofSpanset(right));
+                if (operator.form() == SpansetOperator.Form.NEGATED) {
+                    yield both.getLast();
+                }
+                yield operator == SpansetOperator.OR ? anyOf(both) : allOf(both);
+            }
+            case SpansetExpression.WrappedPipeline _ -> failing();
+        };
+    }
+
+    private Condition ofExpression(FieldExpression expression) {
+        return switch (expression) {
+            case BinaryOperation logical when logical.operator().isLogical() -> ofLogical(logical);
+            case BinaryOperation(Operator operator, Field field, Literal literal, _)
+                    when operator.isBoolean() ->
+                    compare(field, operator, literal.value());
+            case BinaryOperation(Operator operator, Literal literal, Field field, _)
+                    when operator.isEquality() || operator.isOrdering() ->
+                    compare(field, operator.flipped(), literal.value());
+            case FieldExpression.Exists(Field field, _) -> anyName(field, Condition.Exists::new);
+            case FieldExpression.NotExists(Field _, _) -> Condition.ALWAYS;
+            case UnaryOperation(UnaryOperator operator, BinaryOperation operand, _)
+                    when operator == UnaryOperator.NOT && !operand.operator().isLogical() -> {
+                ofExpression(operand);
+                yield Condition.ALWAYS;
+            }
+            case Literal _, Field _ -> Condition.ALWAYS;
+            default -> failing();
+        };
+    }
+
+    /** Iterates over the left side, where the parser nests long chains. */
+    private Condition ofLogical(BinaryOperation logical) {
+        List<Condition> operands = new ArrayList<>();
+        FieldExpression rest = logical;
+        while (rest instanceof BinaryOperation next && next.operator() == logical.operator()) {
+            operands.add(ofExpression(next.right()));
+            rest = next.left();
+        }
+        operands.add(ofExpression(rest));
+        return logical.operator() == Operator.AND
+                ? allOf(operands.reversed())
+                : anyOf(operands.reversed());
+    }
+
+    private Condition failing() {
+        mayFail = true;
+        return Condition.ALWAYS;
+    }
+
+    private static Condition compare(Field field, Operator operator, Static literal) {
+        if (operator == Operator.NOT_EQUAL || operator == Operator.NOT_REGEX) {
+            return Condition.ALWAYS;
+        }
+        if (field instanceof IntrinsicField(Intrinsic intrinsic, _)
+                && intrinsic == Intrinsic.TRACE_ID) {
+            return operator == Operator.EQUAL && literal instanceof Static.StringValue(String hex)
+                    ? hasTrace(hex)
+                    : Condition.ALWAYS;
+        }
+        Static value =
+                switch (literal) {
+                    case Static.StatusValue status -> new Static.IntValue(status.value().code());
+                    case Static.KindValue kind -> new Static.IntValue(kind.value().code());
+                    default -> literal;
+                };
+        boolean isSupported =
+                switch (value) {
+                    case Static.StringValue _ -> true;
+                    case Static.BooleanValue _ -> operator == Operator.EQUAL;
+                    default -> value.type().isNumeric() && !operator.isRegex();
+                };
+        if (!isSupported) {
+            return Condition.ALWAYS;
+        }
+        TextComparison text =
+                value instanceof Static.StringValue string
+                        ? new TextComparison(operator, string)
+                        : null;
+        return anyName(field, name -> new Comparison(name, operator, value, text));
+    }
+
+    private static Condition hasTrace(String hex) {
+        try {
+            return new Condition.HasTrace(TraceId.fromHex(hex));
+        } catch (IllegalArgumentException notAnId) {
+            return Condition.ALWAYS;
+        }
+    }
+
+    private static Condition anyName(Field field, Function<String, Condition> ofName) {
+        List<String> names = FieldNames.of(field);
+        return names.isEmpty() ? Condition.ALWAYS : anyOf(names.stream().map(ofName).toList());
+    }
+}

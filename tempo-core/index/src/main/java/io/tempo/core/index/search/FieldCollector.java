@@ -1,0 +1,195 @@
+package io.tempo.core.index.search;
+
+import com.google.protobuf.ByteString;
+
+import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.TraceTable.AttributeEntries;
+import io.tempo.core.index.search.FieldValues.Bounds;
+import io.tempo.core.model.ValueType;
+
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Takes the values of one field of a row group after the other, and makes their needles and their
+ * entry for the summary. A value that was seen shortly before costs one look into a small table,
+ * others a hash; objects are made only while the field has few values. Not thread-safe.
+ */
+final class FieldCollector {
+    /** A field with more values in a row group is not listed. */
+    private static final int MAX_LISTED = 1000;
+
+    private static final int MAX_LISTED_BYTES = 256 << 10;
+    private static final int RECENT_BITS = 12;
+
+    private final NeedleList needles;
+    private final long maxNeedles;
+
+    /** Recent values, and for each the number of its field times 8 plus its type. */
+    private final long[] recentValues = new long[1 << RECENT_BITS];
+
+    private final long[] recentTags = new long[1 << RECENT_BITS];
+    private long fieldNumber;
+
+    private int rowGroup;
+    private int firstNeedle;
+    private ByteStrings strings;
+    private Set<Scalar> listed;
+    private long listedBytes;
+    private boolean isListed;
+    private boolean isHashed;
+    private boolean hasEncoded;
+    private boolean hasText;
+    private boolean hasFloats;
+    private double min;
+    private double max;
+
+    /**
+     * The needles of one field: a range of the list, sorted and distinct.
+     *
+     * @param isComplete false if the list had no room for them; the range is then empty
+     */
+    record Hashed(
+            String name, int from, int to, boolean isComplete, boolean hasText, boolean hasFloats) {
+        int count() {
+            return to - from;
+        }
+    }
+
+    /**
+     * A collector.
+     *
+     * @param maxNeedles the list does not grow beyond this
+     */
+    FieldCollector(NeedleList needles, long maxNeedles) {
+        this.needles = needles;
+        this.maxNeedles = maxNeedles;
+    }
+
+    /** Begins a field, whose texts are ids into these strings. */
+    void begin(int newRowGroup, ByteStrings newStrings) {
+        fieldNumber++;
+        rowGroup = newRowGroup;
+        firstNeedle = needles.size();
+        strings = newStrings;
+        listed = new HashSet<>();
+        listedBytes = 0;
+        isListed = true;
+        isHashed = true;
+        hasEncoded = false;
+        hasText = false;
+        hasFloats = false;
+        min = Double.POSITIVE_INFINITY;
+        max = Double.NEGATIVE_INFINITY;
+    }
+
+    void addAll(AttributeEntries entries) {
+        for (int row = 0; row < entries.count(); row++) {
+            byte type = entries.types()[row];
+            long value = entries.values()[row];
+            if (type <= ValueType.BOOL) {
+                add(type, value);
+            } else if (ValueType.isArray(type)) {
+                int start = ValueType.arrayStart(value);
+                for (int i = start; i < start + ValueType.arrayCount(value); i++) {
+                    add(ValueType.elementType(type), entries.elements()[i]);
+                }
+            } else {
+                hasEncoded |= type == ValueType.OTHER;
+            }
+        }
+    }
+
+    /** Takes only the bounds of some integers. */
+    void addBounds(long[] numbers, int count) {
+        isListed = false;
+        isHashed = false;
+        for (int i = 0; i < count; i++) {
+            addBound((double) numbers[i]);
+        }
+    }
+
+    /** Adds a scalar, as {@link ValueType} has it. */
+    void add(byte type, long value) {
+        int slot = (int) ((value * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - RECENT_BITS));
+        long tag = fieldNumber << 3 | type;
+        if (recentValues[slot] != value || recentTags[slot] != tag) {
+            recentValues[slot] = value;
+            recentTags[slot] = tag;
+            addNew(type, value);
+        }
+    }
+
+    private void addNew(byte type, long value) {
+        long hash;
+        if (type == ValueType.STRING) {
+            hasText = true;
+            int id = (int) value;
+            hash = Needles.hash(strings.bytes(), strings.offset(id), strings.length(id));
+        } else if (type == ValueType.BOOL) {
+            hash = Needles.hash(value != 0);
+        } else {
+            hasFloats |= type == ValueType.DOUBLE;
+            double number = type == ValueType.INT ? (double) value : Double.longBitsToDouble(value);
+            addBound(number);
+            hash = Needles.hash(number);
+        }
+        isHashed &= needles.size() < maxNeedles;
+        if (isHashed) {
+            needles.add(Needles.of(hash, rowGroup));
+        }
+        if (isListed) {
+            list(type, value);
+        }
+    }
+
+    private void addBound(double number) {
+        // Both comparisons are false for NaN.
+        if (number < min) {
+            min = number;
+        }
+        if (number > max) {
+            max = number;
+        }
+    }
+
+    private void list(byte type, long value) {
+        int id = (int) value;
+        Scalar scalar =
+                type == ValueType.STRING
+                        ? new Scalar(
+                                type,
+                                0,
+                                ByteString.copyFrom(
+                                        strings.bytes(), strings.offset(id), strings.length(id)))
+                        : new Scalar(type, value, ByteString.EMPTY);
+        if (listed.add(scalar)) {
+            listedBytes += scalar.encodedBytes();
+            isListed = listed.size() <= MAX_LISTED && listedBytes <= MAX_LISTED_BYTES;
+        }
+    }
+
+    /** Ends the field, and adds it to a summary. */
+    Hashed end(String name, SummaryBuilder summary) {
+        if (summary.takesFields()) {
+            FieldPresence presence = new FieldPresence();
+            presence.present().set(0);
+            presence.unlisted().set(0, !isListed);
+            presence.unhashed().set(0, !isHashed);
+            presence.encoded().set(0, hasEncoded);
+            FieldValues values = new FieldValues();
+            if (isListed) {
+                listed.forEach(value -> values.add(value, 0));
+            } else if (min <= max) {
+                values.add(new Bounds(min, max), 0);
+            }
+            summary.add(name, presence, values, rowGroup);
+        }
+        if (isHashed) {
+            needles.sortDistinct(firstNeedle);
+        } else {
+            needles.truncate(firstNeedle);
+        }
+        return new Hashed(name, firstNeedle, needles.size(), isHashed, hasText, hasFloats);
+    }
+}

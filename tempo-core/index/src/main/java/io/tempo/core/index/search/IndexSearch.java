@@ -1,0 +1,165 @@
+package io.tempo.core.index.search;
+
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.search.TagNames;
+import io.tempo.core.search.TagValues;
+import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.FieldExpression.IntrinsicField;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The questions that queries ask of an index file. Sets of row groups have the file's numbers;
+ * arguments are not changed. Methods throw {@link IOException} if a page cannot be read.
+ * Thread-safe.
+ */
+public final class IndexSearch {
+    private final IndexFile file;
+
+    /** What has to lie in the window of a query. */
+    public enum Overlap {
+        /** Some part of a trace, as in searches. */
+        TRACES,
+        /** The start of a span, as in metrics queries. */
+        SPAN_STARTS
+    }
+
+    /** A window in unix nanoseconds, both ends included. Two zeros are no window. */
+    public record Window(long startNanos, long endNanos, Overlap overlap) {
+        /** Any time. */
+        public static final Window NONE = new Window(0, 0, Overlap.TRACES);
+
+        private boolean excludesNothing() {
+            return startNanos < 0 || endNanos <= 0 || endNanos < startNanos;
+        }
+    }
+
+    public IndexSearch(IndexFile file) {
+        this.file = file;
+    }
+
+    /** Those of some row groups that have data in a window, and where a condition may hold. */
+    public BitSet matching(BitSet among, Window window, Condition condition) throws IOException {
+        BitSet kept = RowGroups.copy(among);
+        for (int g = among.nextSetBit(0); g >= 0; g = among.nextSetBit(g + 1)) {
+            kept.set(g, endNanos(g, window) >= 0);
+        }
+        return condition.equals(Condition.ALWAYS) || kept.isEmpty()
+                ? kept
+                : new ConditionMatcher(file).matching(condition, kept);
+    }
+
+    /** No data of a row group that is in a window lies after this time; -1 if it has none there. */
+    public long endNanos(int rowGroup, Window window) throws IOException {
+        if (window.excludesNothing()) {
+            return Long.MAX_VALUE;
+        }
+        RowGroupTimes times = TimesPart.of(file).get(rowGroup);
+        TimeRanges ranges = window.overlap == Overlap.TRACES ? times.traces() : times.spanStarts();
+        return ranges.lastEndWithin(window.startNanos, window.endNanos);
+    }
+
+    /** Those of some row groups whose tags are all in a window, and all in the summary. */
+    public BitSet withTagsWithin(BitSet among, Window window) throws IOException {
+        List<RowGroupTimes> times = TimesPart.of(file);
+        BitSet kept = RowGroups.both(among, Summary.of(file).coverage().tags());
+        for (int g = kept.nextSetBit(0); g >= 0; g = kept.nextSetBit(g + 1)) {
+            kept.set(g, times.get(g).isWithin(window.startNanos, window.endNanos));
+        }
+        return kept;
+    }
+
+    /**
+     * Adds the names of the tags of some row groups.
+     *
+     * @param rowGroups from {@link #withTagsWithin}
+     * @return those that need no scan any more
+     */
+    public BitSet collect(BitSet rowGroups, TagNames names) throws IOException {
+        Map<String, Summary.Field> fields = Summary.of(file).fields();
+        for (AttributeScope scope : names.scopes()) {
+            String prefix = FieldNames.prefix(scope);
+            fields.forEach(
+                    (name, field) -> {
+                        if (name.startsWith(prefix)
+                                && field.presence().present().intersects(rowGroups)) {
+                            names.add(scope, name.substring(prefix.length()));
+                        }
+                    });
+        }
+        return RowGroups.copy(rowGroups);
+    }
+
+    /** Those of some row groups that may have a name which has not been collected. */
+    public BitSet withOtherThan(BitSet among, TagNames names) throws IOException {
+        Summary summary = Summary.of(file);
+        BitSet kept = RowGroups.without(among, summary.coverage().fields());
+        for (AttributeScope scope : names.scopes()) {
+            String prefix = FieldNames.prefix(scope);
+            summary.fields()
+                    .forEach(
+                            (name, field) -> {
+                                if (name.startsWith(prefix)
+                                        && !names.knows(scope, name.substring(prefix.length()))) {
+                                    kept.or(field.presence().present());
+                                }
+                            });
+        }
+        kept.and(among);
+        return kept;
+    }
+
+    /** As {@link #collect(BitSet, TagNames)}, for the values of a tag. */
+    public BitSet collect(BitSet rowGroups, TagValues values) throws IOException {
+        Summary summary = Summary.of(file);
+        List<String> names = names(summary, values.field());
+        BitSet listed = RowGroups.copy(rowGroups);
+        names.forEach(name -> listed.andNot(summary.fields().get(name).presence().unlisted()));
+        for (String name : listed.isEmpty() ? List.<String>of() : names) {
+            summary.values(file, name)
+                    .values()
+                    .forEach(
+                            (value, having) -> {
+                                if (having.intersects(listed)) {
+                                    values.add(value.toTagValue());
+                                }
+                            });
+        }
+        return listed;
+    }
+
+    /** Those of some row groups that may have a value which has not been collected. */
+    public BitSet withOtherThan(BitSet among, TagValues values) throws IOException {
+        Summary summary = Summary.of(file);
+        BitSet kept = RowGroups.without(among, summary.coverage().fields());
+        for (String name : names(summary, values.field())) {
+            FieldPresence field = summary.fields().get(name).presence();
+            kept.or(field.unlisted());
+            if (RowGroups.without(among, kept).intersects(field.present())) {
+                summary.values(file, name)
+                        .values()
+                        .forEach(
+                                (value, having) -> {
+                                    if (!values.knows(value.toTagValue())) {
+                                        kept.or(having);
+                                    }
+                                });
+            }
+        }
+        kept.and(among);
+        return kept;
+    }
+
+    /** The fields of a summary that have the values of a tag. Of intrinsics only texts have any. */
+    private static List<String> names(Summary summary, Field tag) {
+        if (tag instanceof IntrinsicField field
+                && !FieldNames.TEXTS.containsKey(field.intrinsic())) {
+            return List.of();
+        }
+        return FieldNames.of(tag).stream().filter(summary.fields()::containsKey).toList();
+    }
+}

@@ -1,0 +1,76 @@
+package io.tempo.core.index.search;
+
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.Weighed;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * The directory of a file's summary: its fields, and the pages that have their values. Immutable.
+ *
+ * @param needles how many needles the file has
+ * @param fields by {@linkplain FieldNames name}
+ */
+record Summary(Coverage coverage, long needles, Map<String, Field> fields, long memoryBytes)
+        implements Weighed {
+    static final String PART = "summary.1";
+    static final String VALUES_PART = "values.1";
+
+    /** A field, and the page of {@link #VALUES_PART} that has its {@link FieldValues}. */
+    record Field(FieldPresence presence, int page) {}
+
+    /** A page of {@link #VALUES_PART}, by the names of its fields. */
+    record ValuesPage(Map<String, FieldValues> fields, long memoryBytes) implements Weighed {
+        static ValuesPage decode(ByteBuffer page, int rowGroups) throws IOException {
+            PageInput in = new PageInput(page);
+            Map<String, FieldValues> fields = new HashMap<>();
+            long bytes = 0;
+            while (in.remaining() > 0) {
+                String name = in.readText();
+                FieldValues values = FieldValues.read(in);
+                fields.put(name, values);
+                bytes += FieldPresence.memoryBytes(name, 0) + values.memoryBytes(rowGroups);
+            }
+            return new ValuesPage(fields, bytes);
+        }
+    }
+
+    static Summary of(IndexFile file) throws IOException {
+        return file.decoded(PART, 0, Summary.class, page -> decode(page, file.rowGroups()));
+    }
+
+    static Summary decode(ByteBuffer page, int rowGroups) throws IOException {
+        PageInput in = new PageInput(page);
+        Coverage coverage = Coverage.read(in);
+        long needles = in.readVarint();
+        Map<String, Field> fields = new HashMap<>();
+        long bytes = FieldPresence.memoryBytes("", rowGroups);
+        for (int count = in.readCount(); count > 0; count--) {
+            String name = in.readText();
+            fields.put(name, new Field(FieldPresence.read(in), in.readVarint(Integer.MAX_VALUE)));
+            bytes += FieldPresence.memoryBytes(name, rowGroups);
+        }
+        return new Summary(coverage, needles, fields, bytes);
+    }
+
+    /** The values of one of the fields; reads their page unless it is cached. */
+    FieldValues values(IndexFile file, String name) throws IOException {
+        int number = fields.get(name).page;
+        FieldValues values =
+                file.decoded(
+                                VALUES_PART,
+                                number,
+                                ValuesPage.class,
+                                page -> ValuesPage.decode(page, file.rowGroups()))
+                        .fields
+                        .get(name);
+        if (values == null) {
+            throw file.damaged(VALUES_PART, number, "a field of the summary is missing");
+        }
+        return values;
+    }
+}

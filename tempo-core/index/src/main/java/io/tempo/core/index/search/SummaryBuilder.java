@@ -1,0 +1,161 @@
+package io.tempo.core.index.search;
+
+import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.index.file.PageOutput;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The summary of a block or a day in the making. When it exceeds its limits, the fields with the
+ * largest values stop listing them. With too many fields it has none at all. Not thread-safe.
+ */
+final class SummaryBuilder {
+    private static final int MAX_FIELDS = 5000;
+
+    /** Values of one field in a file, and their bytes: they are read and cached together. */
+    private static final int MAX_FIELD_VALUES = 10_000;
+
+    private static final int MAX_FIELD_BYTES = 1 << 20;
+
+    /** Small fields share pages of about this size. */
+    private static final int PAGE_BYTES = 32 << 10;
+
+    private final int rowGroups;
+    private final long maxValueBytes;
+    private final long maxMemoryBytes;
+    private final Coverage coverage = new Coverage();
+    private final Map<String, Field> fields = new HashMap<>();
+    private boolean hasTooManyFields;
+    private long fieldMemoryBytes;
+    private long valueMemoryBytes;
+    private long valueBytes;
+
+    private static final class Field {
+        final FieldPresence presence = new FieldPresence();
+        final FieldValues values = new FieldValues();
+        boolean listsValues = true;
+    }
+
+    /**
+     * An empty summary.
+     *
+     * @param maxValueBytes of all listed values before compression
+     */
+    SummaryBuilder(int rowGroups, long maxValueBytes, long maxMemoryBytes) {
+        this.rowGroups = rowGroups;
+        this.maxValueBytes = maxValueBytes;
+        this.maxMemoryBytes = maxMemoryBytes;
+    }
+
+    /** For the caller to fill in. */
+    Coverage coverage() {
+        return coverage;
+    }
+
+    /** Whether fields are still wanted. */
+    boolean takesFields() {
+        return !hasTooManyFields;
+    }
+
+    /** Adds a field of some row groups, whose numbers begin at {@code firstRowGroup} here. */
+    void add(String name, FieldPresence presence, FieldValues values, int firstRowGroup) {
+        if (hasTooManyFields) {
+            return;
+        }
+        Field field = fields.get(name);
+        if (field == null) {
+            field = new Field();
+            fields.put(name, field);
+            fieldMemoryBytes += FieldPresence.memoryBytes(name, rowGroups);
+        }
+        field.presence.addAll(presence, firstRowGroup);
+        count(field, -1);
+        field.values.addAll(values, firstRowGroup);
+        count(field, 1);
+        if (!field.listsValues
+                || field.values.values().size() > MAX_FIELD_VALUES
+                || field.values.valueBytes() > MAX_FIELD_BYTES) {
+            dropValues(field);
+        }
+        if (!isWithin(maxValueBytes, maxMemoryBytes)) {
+            dropLargestValues();
+        }
+        if (fields.size() > MAX_FIELDS || !isWithin(maxValueBytes, maxMemoryBytes)) {
+            hasTooManyFields = true;
+            fields.clear();
+        }
+    }
+
+    /** Notes that the needles lack the values that a field has in a row group. */
+    void markUnhashed(String name, int rowGroup) {
+        Field field = fields.get(name);
+        if (field != null) {
+            field.presence.unhashed().set(rowGroup);
+        }
+    }
+
+    private boolean isWithin(long maxValues, long maxMemory) {
+        return valueBytes <= maxValues && fieldMemoryBytes + valueMemoryBytes <= maxMemory;
+    }
+
+    /** Makes some room to spare, so that the fields are not sorted again for the next one. */
+    private void dropLargestValues() {
+        List<Field> largestFirst = new ArrayList<>(new TreeMap<>(fields).values());
+        largestFirst.sort(Comparator.comparingLong(field -> -field.values.valueBytes()));
+        for (Field field : largestFirst) {
+            if (isWithin(maxValueBytes * 7 / 8, maxMemoryBytes * 7 / 8)) {
+                return;
+            }
+            dropValues(field);
+        }
+    }
+
+    private void dropValues(Field field) {
+        count(field, -1);
+        field.values.dropValues();
+        count(field, 1);
+        field.presence.unlisted().or(field.presence.present());
+        field.listsValues = false;
+    }
+
+    private void count(Field field, int sign) {
+        valueBytes += sign * field.values.valueBytes();
+        valueMemoryBytes += sign * field.values.memoryBytes(rowGroups);
+    }
+
+    /** Writes the pages of values, the smallest fields nearest to the head, and the directory. */
+    void write(IndexWriter out, long needles) throws IOException {
+        if (hasTooManyFields) {
+            coverage.fields().clear();
+            coverage.tags().clear();
+        }
+        PageOutput directory = new PageOutput();
+        coverage.write(directory);
+        directory.writeVarint(needles);
+        directory.writeVarint(fields.size());
+        List<String> names = new ArrayList<>(new TreeMap<>(fields).keySet());
+        names.sort(Comparator.comparingLong(name -> -fields.get(name).values.valueBytes()));
+        PageOutput page = new PageOutput();
+        int number = 0;
+        for (String name : names) {
+            if (page.size() >= PAGE_BYTES) {
+                number = out.page(Summary.VALUES_PART, page.toByteArray()) + 1;
+                page = new PageOutput();
+            }
+            Field field = fields.get(name);
+            page.writeText(name);
+            field.values.write(page);
+            directory.writeText(name);
+            field.presence.write(directory);
+            directory.writeVarint(number);
+        }
+        out.page(Summary.VALUES_PART, page.toByteArray());
+        out.headPage(Summary.PART, directory.toByteArray());
+    }
+}

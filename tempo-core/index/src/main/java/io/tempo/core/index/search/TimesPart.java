@@ -1,0 +1,72 @@
+package io.tempo.core.index.search;
+
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexPart;
+import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.file.Weighed;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The part with the {@link RowGroupTimes} of each row group: one page, next to the head. */
+public final class TimesPart implements IndexPart {
+    private static final String NAME = "times.1";
+
+    /** The page, decoded. */
+    record Times(List<RowGroupTimes> rowGroups) implements Weighed {
+        @Override
+        public long memoryBytes() {
+            return rowGroups.stream()
+                    .mapToLong(t -> 48 + t.traces().memoryBytes() + t.spanStarts().memoryBytes())
+                    .sum();
+        }
+    }
+
+    /** The times of all row groups of a file. */
+    static List<RowGroupTimes> of(IndexFile file) throws IOException {
+        return file.decoded(NAME, 0, Times.class, page -> decode(page, file)).rowGroups;
+    }
+
+    private static Times decode(ByteBuffer page, IndexFile file) throws IOException {
+        PageInput in = new PageInput(page);
+        List<RowGroupTimes> times = new ArrayList<>();
+        while (times.size() < file.rowGroups()) {
+            times.add(RowGroupTimes.read(in));
+        }
+        return new Times(times);
+    }
+
+    @Override
+    public Builder builder(BlockReader block, long memoryBytes) {
+        PageOutput page = new PageOutput();
+        return new Builder() {
+            @Override
+            public void add(int rowGroup, TraceTable table) {
+                RowGroupTimes.of(table).write(page);
+            }
+
+            @Override
+            public void write(IndexWriter out) {
+                out.headPage(NAME, page.toByteArray());
+            }
+        };
+    }
+
+    @Override
+    public void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
+            throws IOException {
+        PageOutput page = new PageOutput();
+        for (IndexFile block : blocks) {
+            for (RowGroupTimes times : block.decode(NAME, 0, p -> decode(p, block)).rowGroups) {
+                times.write(page);
+            }
+        }
+        out.headPage(NAME, page.toByteArray());
+    }
+}

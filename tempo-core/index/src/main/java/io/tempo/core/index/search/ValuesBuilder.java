@@ -1,0 +1,219 @@
+package io.tempo.core.index.search;
+
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.AttributeEntries;
+import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.index.file.IndexPart;
+import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.index.search.FieldCollector.Hashed;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.ValueType;
+import io.tempo.core.traceql.Intrinsic;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Makes the summary and the needles of a block in one pass over its columns. It reads them through
+ * {@link TraceTable}, as queries do, so it sees exactly the values that they compare. The needles
+ * of finished row groups wait encoded, in about two bytes each. Not thread-safe.
+ */
+final class ValuesBuilder implements IndexPart.Builder {
+    /** A needle is allowed for so many bytes of data, which keeps them at about 6% of a block. */
+    private static final int DATA_BYTES_PER_NEEDLE = 32;
+
+    private static final int MIN_NEEDLES = 4096;
+
+    /** Likewise a byte of listed values, which compress to about a third. */
+    private static final int DATA_BYTES_PER_VALUE_BYTE = 32;
+
+    private static final int MIN_VALUE_BYTES = 32 << 10;
+
+    /** Heap for a needle of the current row group: the list grows, and is copied for sorting. */
+    private static final int SORTING_BYTES = 20;
+
+    /** The most that an encoded needle takes. */
+    private static final int ENCODED_BYTES = 3;
+
+    private static final int RUN_PAGE_NEEDLES = 1 << 16;
+
+    private final BlockReader block;
+    private final long maxRunBytes;
+    private final SummaryBuilder summary;
+    private final NeedleList needles = new NeedleList();
+    private final FieldCollector collector;
+    private final List<NeedleRun> runs = new ArrayList<>();
+    private long runBytes;
+    private long needleCount;
+
+    ValuesBuilder(BlockReader block, long memoryBytes) {
+        this.block = block;
+        this.maxRunBytes = memoryBytes / 4;
+        this.summary =
+                new SummaryBuilder(
+                        block.rowGroupCount(),
+                        Math.max(MIN_VALUE_BYTES, block.meta().size() / DATA_BYTES_PER_VALUE_BYTE),
+                        memoryBytes / 8);
+        this.collector = new FieldCollector(needles, memoryBytes * 5 / 8 / SORTING_BYTES);
+    }
+
+    @Override
+    public void add(int rowGroup, TraceTable table) {
+        needles.truncate(0);
+        List<Hashed> fields = new ArrayList<>();
+        addIntrinsics(rowGroup, table, fields);
+        table.releaseIntrinsics();
+        for (AttributeScope scope : AttributeScope.values()) {
+            addAttributes(rowGroup, table, scope, fields);
+            table.releaseAttributes(scope);
+        }
+        Coverage coverage = summary.coverage();
+        coverage.fields().set(rowGroup);
+        coverage.tags().set(rowGroup, hasSpansEverywhere(table));
+
+        // Each row group has its share, so that the last ones of a large block have needles too.
+        long room = (maxRunBytes - runBytes) / (block.rowGroupCount() - rowGroup) / ENCODED_BYTES;
+        long share =
+                block.meta().size() * table.traceCount() / Math.max(1, block.meta().totalObjects());
+        long allowed = Math.max(MIN_NEEDLES, share / DATA_BYTES_PER_NEEDLE);
+        coverage.values()
+                .set(
+                        rowGroup,
+                        keepWithin(Math.min(room, allowed) - table.traceCount(), fields, rowGroup));
+        if (table.traceCount() <= room) {
+            coverage.traceIds().set(rowGroup);
+            for (int trace = 0; trace < table.traceCount(); trace++) {
+                needles.add(Needles.of(Needles.hash(table.traceId(trace)), rowGroup));
+            }
+        }
+        addRun();
+    }
+
+    private void addIntrinsics(int rowGroup, TraceTable table, List<Hashed> fields) {
+        FieldNames.TEXTS.forEach(
+                (intrinsic, field) -> {
+                    StringColumn column = table.strings(field);
+                    collector.begin(rowGroup, column.strings());
+                    for (int i = 0, count = owners(table, intrinsic); i < count; i++) {
+                        collector.add(ValueType.STRING, column.ids()[i]);
+                    }
+                    fields.add(collector.end(intrinsic.text(), summary));
+                });
+        FieldNames.CODES.forEach(
+                (intrinsic, field) -> {
+                    long[] codes = table.numbers(field);
+                    collector.begin(rowGroup, ByteStrings.EMPTY);
+                    for (int i = 0, count = owners(table, intrinsic); i < count; i++) {
+                        collector.add(ValueType.INT, codes[i]);
+                    }
+                    fields.add(collector.end(intrinsic.text(), summary));
+                });
+        FieldNames.DURATIONS.forEach(
+                (intrinsic, field) -> {
+                    collector.begin(rowGroup, ByteStrings.EMPTY);
+                    collector.addBounds(table.numbers(field), owners(table, intrinsic));
+                    collector.end(intrinsic.text(), summary);
+                });
+    }
+
+    private static int owners(TraceTable table, Intrinsic intrinsic) {
+        return switch (intrinsic.level()) {
+            case SPAN -> table.spanCount();
+            case TRACE -> table.traceCount();
+            case INSTRUMENTATION -> table.scopeCount();
+            case EVENT -> table.spanEventStart()[table.spanCount()];
+            case LINK -> table.spanLinkStart()[table.spanCount()];
+        };
+    }
+
+    private void addAttributes(
+            int rowGroup, TraceTable table, AttributeScope scope, List<Hashed> fields) {
+        String prefix = FieldNames.prefix(scope);
+        for (String key : table.attributeKeys(scope)) {
+            AttributeEntries entries = table.attributeEntries(scope, key);
+            collector.begin(rowGroup, entries == null ? ByteStrings.EMPTY : entries.strings());
+            if (entries != null) {
+                collector.addAll(entries);
+            }
+            fields.add(collector.end(prefix + key, summary));
+        }
+    }
+
+    /** Blocks of other writers may have traces, resources or scopes without spans. */
+    private static boolean hasSpansEverywhere(TraceTable table) {
+        int[] start = table.traceSpanStart();
+        for (int trace = 0; trace < table.traceCount(); trace++) {
+            if (start[trace] == start[trace + 1]) {
+                return false;
+            }
+        }
+        return distinct(table.spanResource(), table.spanCount()) == table.resourceCount()
+                && distinct(table.spanScope(), table.spanCount()) == table.scopeCount();
+    }
+
+    private static int distinct(int[] owners, int spans) {
+        BitSet seen = new BitSet();
+        for (int span = 0; span < spans; span++) {
+            seen.set(owners[span]);
+        }
+        return seen.cardinality();
+    }
+
+    /**
+     * Removes the needles of whole fields until no more than a number are left. Fields with few
+     * values stay first, then texts, integers and floats: ids are seldom numbers, and never floats.
+     *
+     * @return whether all stayed
+     */
+    private boolean keepWithin(long allowed, List<Hashed> fields, int rowGroup) {
+        long few = allowed / 20;
+        List<Hashed> kept = new ArrayList<>();
+        long left = allowed;
+        fields.sort(
+                Comparator.comparing((Hashed field) -> field.count() > few)
+                        .thenComparing(field -> !field.hasText())
+                        .thenComparing(Hashed::hasFloats)
+                        .thenComparingInt(Hashed::count));
+        for (Hashed field : fields) {
+            if (field.isComplete() && field.count() <= left) {
+                kept.add(field);
+                left -= field.count();
+            } else {
+                summary.markUnhashed(field.name(), rowGroup);
+            }
+        }
+        kept.sort(Comparator.comparingInt(Hashed::from));
+        int size = 0;
+        for (Hashed field : kept) {
+            needles.moveDown(field.from(), field.to(), size);
+            size += field.count();
+        }
+        needles.truncate(size);
+        return kept.size() == fields.size();
+    }
+
+    private void addRun() {
+        needles.sortDistinct(0);
+        List<ByteBuffer> pages = new ArrayList<>();
+        for (int from = 0; from < needles.size(); from += RUN_PAGE_NEEDLES) {
+            int to = Math.min(needles.size(), from + RUN_PAGE_NEEDLES);
+            byte[] page = NeedlePage.encode(needles, from, to);
+            pages.add(ByteBuffer.wrap(page));
+            runBytes += page.length;
+        }
+        runs.add(NeedleRun.of(pages));
+        needleCount += needles.size();
+    }
+
+    @Override
+    public void write(IndexWriter out) throws IOException {
+        NeedleSet.write(runs, needleCount, out);
+        summary.write(out, needleCount);
+    }
+}

@@ -1,0 +1,66 @@
+package io.tempo.core.index.search;
+
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexPart;
+import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.index.search.Summary.ValuesPage;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The summary and the needles. They are made together, since both come from the same columns. */
+public final class ValuesPart implements IndexPart {
+    private static final long MAX_READ_BYTES = 4 << 20;
+
+    @Override
+    public Builder builder(BlockReader block, long memoryBytes) {
+        return new ValuesBuilder(block, memoryBytes);
+    }
+
+    @Override
+    public void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
+            throws IOException {
+        int rowGroups = blocks.stream().mapToInt(IndexFile::rowGroups).sum();
+        // The values of each block are limited already.
+        SummaryBuilder day = new SummaryBuilder(rowGroups, Long.MAX_VALUE / 8, memoryBytes / 2);
+        long readBytes = Math.min(MAX_READ_BYTES, memoryBytes / 2 / Math.max(1, blocks.size()));
+        List<NeedleRun> runs = new ArrayList<>();
+        long needles = 0;
+        int first = 0;
+        for (IndexFile block : blocks) {
+            Summary summary =
+                    block.decode(Summary.PART, 0, page -> Summary.decode(page, block.rowGroups()));
+            day.coverage().addAll(summary.coverage(), first);
+            addFields(block, summary, day, first);
+            runs.add(NeedleRun.of(block, first, readBytes));
+            needles += summary.needles();
+            first += block.rowGroups();
+        }
+        NeedleSet.write(runs, needles, out);
+        day.write(out, needles);
+    }
+
+    private static void addFields(IndexFile block, Summary summary, SummaryBuilder day, int first)
+            throws IOException {
+        int added = 0;
+        for (int number = 0; number < block.pageCount(Summary.VALUES_PART); number++) {
+            ValuesPage page =
+                    block.decode(
+                            Summary.VALUES_PART,
+                            number,
+                            bytes -> ValuesPage.decode(bytes, block.rowGroups()));
+            for (var values : page.fields().entrySet()) {
+                Summary.Field field = summary.fields().get(values.getKey());
+                if (field != null) {
+                    day.add(values.getKey(), field.presence(), values.getValue(), first);
+                    added++;
+                }
+            }
+        }
+        if (added != summary.fields().size()) {
+            throw block.damaged(Summary.PART, 0, "its fields are not those of the values");
+        }
+    }
+}

@@ -1,0 +1,295 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.search.IndexSearch;
+import io.tempo.core.index.search.IndexSearch.Window;
+import io.tempo.querier.frontend.IndexedBlocks.Block;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.Scope;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Which row groups of a query's stored blocks still have to be scanned. It begins with all, and
+ * indexes take away those that they exclude or answer for. For the query's thread.
+ */
+final class BlockSelection {
+    /** Why a block is scanned although the catalog lists an index of it. */
+    static final String UNUSABLE = "the index is missing, damaged or stale";
+
+    private static final String MAY_MATCH = "the index cannot answer or exclude it";
+
+    private final QueryContext query;
+    private final IndexStore indexes;
+    private final Window window;
+    private final IdentityHashMap<BlockMeta, Choice> choices = new IdentityHashMap<>();
+    private final List<IndexedBlocks> indexed = new ArrayList<>();
+    private int dayFiles;
+
+    /** What is to be done with a block. */
+    private static final class Choice {
+        String scanReason;
+
+        /** The part of the index that answered for some or all of it; null if none did. */
+        String answeredBy;
+
+        /** Null for all, where there is no index. */
+        BitSet rowGroups;
+
+        int rowGroupCount;
+        long endNanos = Long.MAX_VALUE;
+
+        boolean isScanned() {
+            return rowGroups == null || !rowGroups.isEmpty();
+        }
+    }
+
+    /** Decides which of some row groups of a file are still to be scanned. */
+    @FunctionalInterface
+    interface Narrowing {
+        BitSet apply(IndexSearch search, BitSet rowGroups) throws IOException;
+    }
+
+    /** The row groups of a file that are left, and when their data in the window ends. */
+    private record Narrowed(BitSet rowGroups, long[] endNanos) {}
+
+    /** All of some blocks, which are scanned for a reason unless they get an index. */
+    BlockSelection(
+            QueryContext query,
+            IndexStore indexes,
+            List<BlockMeta> blocks,
+            Window window,
+            String scanReason) {
+        this.query = query;
+        this.indexes = indexes;
+        this.window = window;
+        for (BlockMeta meta : blocks) {
+            choices.put(meta, new Choice());
+            scanned(meta, scanReason);
+        }
+    }
+
+    Window window() {
+        return window;
+    }
+
+    /** Adds the file that the catalog names for some of the blocks. */
+    void add(IndexFile file, boolean isDayFile, List<BlockMeta> expected) {
+        List<Block> blocks = new ArrayList<>();
+        for (BlockMeta meta : expected) {
+            int member = file.memberOf(meta);
+            if (member >= 0) {
+                blocks.add(new Block(meta, member));
+                Choice choice = choices.get(meta);
+                choice.rowGroupCount = file.members().get(member).rowGroups();
+                choice.rowGroups = new BitSet();
+                choice.rowGroups.set(0, choice.rowGroupCount);
+                choice.scanReason = MAY_MATCH;
+            }
+        }
+        indexed.add(new IndexedBlocks(file, blocks));
+        dayFiles += isDayFile ? 1 : 0;
+    }
+
+    /** The blocks that have an index and are still to be scanned, by file. */
+    List<IndexedBlocks> indexed() {
+        List<IndexedBlocks> left = new ArrayList<>();
+        for (IndexedBlocks each : indexed) {
+            List<Block> blocks =
+                    each.blocks().stream().filter(block -> isScanned(block.meta())).toList();
+            if (!blocks.isEmpty()) {
+                left.add(new IndexedBlocks(each.file(), blocks));
+            }
+        }
+        return left;
+    }
+
+    /** Asks some files side by side, as {@link IndexReads#each}. */
+    <R> List<Optional<R>> read(List<IndexedBlocks> files, IndexReads.Read<IndexedBlocks, R> read)
+            throws InterruptedException {
+        return new IndexReads(query)
+                .each(
+                        files,
+                        each -> {
+                            try {
+                                return read.apply(each);
+                            } catch (IOException e) {
+                                indexes.forget(each.file());
+                                throw e;
+                            }
+                        });
+    }
+
+    /** Takes away the row groups that have nothing in the window, or where a condition fails. */
+    void exclude(Condition condition) throws InterruptedException {
+        narrow(null, (search, rowGroups) -> search.matching(rowGroups, window, condition));
+    }
+
+    /**
+     * Takes away row groups.
+     *
+     * @param answeredBy the part of the index that answers for them; null if they have no answer
+     */
+    void narrow(String answeredBy, Narrowing narrowing) throws InterruptedException {
+        List<IndexedBlocks> files = indexed();
+        IdentityHashMap<IndexedBlocks, BitSet> before = new IdentityHashMap<>();
+        files.forEach(each -> before.put(each, rowGroups(each)));
+        List<Optional<Narrowed>> results =
+                read(files, each -> narrow(each, before.get(each), narrowing));
+        for (int i = 0; i < files.size(); i++) {
+            IndexedBlocks each = files.get(i);
+            for (Block block : each.blocks()) {
+                results.get(i)
+                        .ifPresentOrElse(
+                                left -> keep(block, each.member(block), left, answeredBy),
+                                () -> scanned(block.meta(), UNUSABLE));
+            }
+        }
+    }
+
+    private BitSet rowGroups(IndexedBlocks file) {
+        BitSet all = new BitSet();
+        for (Block block : file.blocks()) {
+            int first = file.member(block).firstRowGroup();
+            choices.get(block.meta()).rowGroups.stream().forEach(each -> all.set(first + each));
+        }
+        return all;
+    }
+
+    private Narrowed narrow(IndexedBlocks file, BitSet before, Narrowing narrowing)
+            throws IOException {
+        IndexSearch search = new IndexSearch(file.file());
+        BitSet left = narrowing.apply(search, before);
+        long[] ends = new long[left.length()];
+        for (int g = left.nextSetBit(0); g >= 0; g = left.nextSetBit(g + 1)) {
+            ends[g] = search.endNanos(g, window);
+        }
+        return new Narrowed(left, ends);
+    }
+
+    private void keep(Block block, IndexFile.Member member, Narrowed left, String answeredBy) {
+        Choice choice = choices.get(block.meta());
+        BitSet kept = left.rowGroups.get(member.firstRowGroup(), member.endRowGroup());
+        if (answeredBy != null && !kept.equals(choice.rowGroups)) {
+            choice.answeredBy = answeredBy;
+        }
+        choice.rowGroups = kept;
+        choice.endNanos =
+                kept.stream()
+                        .mapToLong(rowGroup -> left.endNanos[member.firstRowGroup() + rowGroup])
+                        .max()
+                        .orElse(Long.MAX_VALUE);
+    }
+
+    /** Notes that a part of the index has answered for a whole block, which then gets no job. */
+    void answered(BlockMeta meta, String part) {
+        Choice choice = choices.get(meta);
+        choice.answeredBy = part;
+        choice.rowGroups = new BitSet();
+    }
+
+    /** Notes why a block is scanned, for {@code explain}. */
+    void scanned(BlockMeta meta, String reason) {
+        choices.get(meta).scanReason = reason;
+    }
+
+    /** Whether a block needs a job. So does any that this selection was not made for. */
+    boolean isScanned(BlockMeta meta) {
+        Choice choice = choices.get(meta);
+        return choice == null || choice.isScanned();
+    }
+
+    /** Whether an index has answered for some row groups. */
+    boolean hasAnswers() {
+        return choices.values().stream().anyMatch(choice -> choice.answeredBy != null);
+    }
+
+    /** Jobs for those row groups of a job that are left. */
+    List<PlannedJob> cut(PlannedJob planned) {
+        if (!(planned.job().scope() instanceof Scope.StoredBlock(BlockMeta meta, int from, int to))
+                || !choices.containsKey(meta)
+                || choices.get(meta).rowGroups == null) {
+            return List.of(planned);
+        }
+        BitSet left = choices.get(meta).rowGroups;
+        List<PlannedJob> jobs = new ArrayList<>();
+        int first = left.nextSetBit(from);
+        while (first >= 0 && first < to) {
+            int end = Math.min(to, left.nextClearBit(first));
+            Scope scope = new Scope.StoredBlock(meta, first, end);
+            jobs.add(
+                    new PlannedJob(
+                            new Job(planned.job().tenant(), planned.job().task(), scope),
+                            planned.place(),
+                            first,
+                            planned.startNanos(),
+                            planned.endNanos(),
+                            planned.bytes() * (end - first) / (to - from)));
+            first = left.nextSetBit(end);
+        }
+        return jobs;
+    }
+
+    /**
+     * A job with the true end of its data in the window. A block of imported traces ends when they
+     * arrived, and would otherwise be searched before all that is newer than they are.
+     */
+    PlannedJob withTrueEnd(PlannedJob planned) {
+        List<BlockMeta> blocks =
+                switch (planned.job().scope()) {
+                    case Scope.StoredBlock stored -> List.of(stored.meta());
+                    case Scope.Places places when places.recent().isEmpty() -> places.blocks();
+                    default -> List.of();
+                };
+        long end = blocks.stream().mapToLong(this::endNanos).max().orElse(planned.endNanos());
+        return new PlannedJob(
+                planned.job(),
+                planned.place(),
+                planned.rowGroup(),
+                planned.startNanos(),
+                end,
+                planned.bytes());
+    }
+
+    private long endNanos(BlockMeta meta) {
+        Choice choice = choices.get(meta);
+        return Math.min(meta.endNanos(), choice == null ? Long.MAX_VALUE : choice.endNanos);
+    }
+
+    /** What the indexes have done so far. */
+    IndexUse use() {
+        Map<String, Integer> answered = new TreeMap<>();
+        Map<String, Integer> scanned = new TreeMap<>();
+        int excluded = 0;
+        int excludedRowGroups = 0;
+        for (Choice choice : choices.values()) {
+            if (choice.isScanned()) {
+                scanned.merge(choice.scanReason, 1, Integer::sum);
+                if (choice.rowGroups != null) {
+                    excludedRowGroups += choice.rowGroupCount - choice.rowGroups.cardinality();
+                }
+            } else if (choice.answeredBy != null) {
+                answered.merge(choice.answeredBy, 1, Integer::sum);
+            } else {
+                excluded++;
+            }
+        }
+        return new IndexUse(
+                dayFiles,
+                indexed.size() - dayFiles,
+                answered,
+                excluded,
+                excludedRowGroups,
+                scanned);
+    }
+}

@@ -1,0 +1,117 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexCatalog;
+import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.search.IndexSearch.Overlap;
+import io.tempo.core.index.search.IndexSearch.Window;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.Task;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds and opens the index files of a query's blocks, and lets them exclude what cannot match.
+ * With empty caches that takes three rounds of reads: catalogs, heads, pages. Thread-safe.
+ */
+final class BlockSelector {
+    private final IndexStore indexes;
+
+    /** A file that is still to be opened, and the blocks that it is expected to have. */
+    private record Wanted(IndexEntry entry, List<BlockMeta> blocks) {}
+
+    BlockSelector(IndexStore indexes) {
+        this.indexes = indexes;
+    }
+
+    /** The stored blocks in the window of a task, without what indexes exclude. */
+    BlockSelection select(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
+        List<BlockMeta> blocks =
+                session.sources().stream()
+                        .flatMap(sources -> sources.blocks().stream())
+                        .filter(meta -> meta.overlaps(task.startNanos(), task.endNanos()))
+                        .toList();
+        Overlap overlap = task instanceof SeriesTask ? Overlap.SPAN_STARTS : Overlap.TRACES;
+        Window window = new Window(task.startNanos(), task.endNanos(), overlap);
+        if (!task.usesIndex()) {
+            return new BlockSelection(session.query(), indexes, blocks, window, "index=false");
+        }
+        BlockSelection selection = open(session.query(), blocks, window);
+        selection.exclude(task.condition());
+        return selection;
+    }
+
+    /** Those of some blocks that may have spans of a trace. */
+    List<BlockMeta> withTrace(QueryContext query, List<BlockMeta> blocks, TraceId id)
+            throws InterruptedException {
+        BlockSelection selection = open(query, blocks, Window.NONE);
+        selection.exclude(new Condition.HasTrace(id));
+        return blocks.stream().filter(selection::isScanned).toList();
+    }
+
+    private BlockSelection open(QueryContext query, List<BlockMeta> blocks, Window window)
+            throws InterruptedException {
+        BlockSelection selection = new BlockSelection(query, indexes, blocks, window, "no index");
+        IndexReads reads = new IndexReads(query);
+        List<Wanted> wanted = withinMemory(wanted(reads, blocks), selection);
+        List<Optional<IndexFile>> files = reads.each(wanted, each -> indexes.open(each.entry));
+        for (int i = 0; i < wanted.size(); i++) {
+            Wanted each = wanted.get(i);
+            each.blocks.forEach(meta -> selection.scanned(meta, BlockSelection.UNUSABLE));
+            files.get(i)
+                    .ifPresent(file -> selection.add(file, each.entry.isDayFile(), each.blocks));
+        }
+        return selection;
+    }
+
+    private List<Wanted> wanted(IndexReads reads, List<BlockMeta> blocks)
+            throws InterruptedException {
+        List<String> tenants = blocks.stream().map(BlockMeta::tenantId).distinct().toList();
+        List<Optional<IndexCatalog>> catalogs =
+                reads.each(tenants, tenant -> indexes.catalog(new TenantId(tenant)));
+        // By identity, since the hash of an entry takes all its blocks.
+        IdentityHashMap<IndexEntry, Wanted> byEntry = new IdentityHashMap<>();
+        for (BlockMeta meta : blocks) {
+            catalogs.get(tenants.indexOf(meta.tenantId()))
+                    .flatMap(catalog -> catalog.fileOf(meta.blockId()))
+                    .ifPresent(
+                            entry ->
+                                    byEntry.computeIfAbsent(
+                                                    entry,
+                                                    _ -> new Wanted(entry, new ArrayList<>()))
+                                            .blocks
+                                            .add(meta));
+        }
+        return new ArrayList<>(byEntry.values());
+    }
+
+    /** A query holds the heads of its files. Those that describe the most data come first. */
+    private List<Wanted> withinMemory(List<Wanted> wanted, BlockSelection selection) {
+        wanted.sort(
+                Comparator.comparingLong(
+                                (Wanted each) ->
+                                        -each.blocks.stream().mapToLong(BlockMeta::size).sum())
+                        .thenComparing(each -> each.entry.key()));
+        List<Wanted> kept = new ArrayList<>();
+        long bytes = 0;
+        for (Wanted each : wanted) {
+            bytes += Math.min(each.entry.size(), IndexFile.TAIL_BYTES);
+            if (bytes <= indexes.cacheBytes() / 2) {
+                kept.add(each);
+            } else {
+                each.blocks.forEach(
+                        meta -> selection.scanned(meta, "the index cache is too small"));
+            }
+        }
+        return kept;
+    }
+}

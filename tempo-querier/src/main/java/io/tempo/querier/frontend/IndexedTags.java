@@ -1,0 +1,59 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.search.TagNames;
+import io.tempo.core.search.TagValues;
+import io.tempo.querier.frontend.BlockSelection.Narrowing;
+import io.tempo.querier.job.SpanFilter;
+
+import java.util.BitSet;
+
+/**
+ * Takes tag names and values from summaries. A summary answers for the row groups that lie wholly
+ * in the window. Of the others, only those need a scan that have something which was not found yet.
+ */
+final class IndexedTags {
+    private static final String SUMMARY = "summary";
+
+    /** Adds what indexes have to a collection, and takes those row groups out of a selection. */
+    @FunctionalInterface
+    interface Collector<C> {
+        void collect(BlockSelection selection, C tags) throws InterruptedException;
+    }
+
+    private IndexedTags() {}
+
+    static void collect(BlockSelection selection, SpanFilter filter, TagNames names)
+            throws InterruptedException {
+        collect(
+                selection,
+                filter,
+                (search, rowGroups) -> search.collect(rowGroups, names),
+                (search, rowGroups) -> search.withOtherThan(rowGroups, names));
+    }
+
+    static void collect(BlockSelection selection, SpanFilter filter, TagValues values)
+            throws InterruptedException {
+        collect(
+                selection,
+                filter,
+                (search, rowGroups) -> search.collect(rowGroups, values),
+                (search, rowGroups) -> search.withOtherThan(rowGroups, values));
+    }
+
+    private static void collect(
+            BlockSelection selection, SpanFilter filter, Narrowing collected, Narrowing withOthers)
+            throws InterruptedException {
+        // A summary does not know which spans have which values.
+        if (filter == SpanFilter.ALL) {
+            selection.narrow(
+                    SUMMARY,
+                    (search, rowGroups) -> {
+                        BitSet within = search.withTagsWithin(rowGroups, selection.window());
+                        BitSet left = (BitSet) rowGroups.clone();
+                        left.andNot(collected.apply(search, within));
+                        return left;
+                    });
+        }
+        selection.narrow(null, withOthers);
+    }
+}
