@@ -1,11 +1,11 @@
 import { durationLiteral, zoomed } from '../../main/ui/query/selection';
-import { cellsOf } from '../../main/ui/views/search/density';
+import { cellsOf, halved } from '../../main/ui/views/search/density';
 import { equal, test } from './testing';
 
 const SLOW = { from: 0, to: 1, over: 2 ** 28, upTo: 2 ** 29 };
 
 test('a selection narrows the durations of a query', () => {
-  equal(zoomed('', 'duration', SLOW), '{ duration > 268.435456ms && duration <= 536.870912ms }');
+  equal(zoomed('', 'duration', SLOW), '{ duration > 268ms && duration <= 537ms }');
   equal(
     zoomed('{ name = "a" && duration >= 100ms }', 'duration', { from: 0, to: 1, over: 2e9 }),
     '{ name = "a" && duration > 2s }',
@@ -13,9 +13,12 @@ test('a selection narrows the durations of a query', () => {
   equal(zoomed('{ duration >= 1s }', 'duration', { from: 0, to: 1 }), '{ duration >= 1s }');
   equal(
     zoomed('{ a = 1 } >> { b = 2 }', 'duration', SLOW),
-    '{ a = 1 } >> { b = 2 } | { duration > 268.435456ms && duration <= 536.870912ms }',
+    '{ a = 1 } >> { b = 2 } | { duration > 268ms && duration <= 537ms }',
   );
-  equal([1, 4096, 1.5e6, 2 ** 30, 7.2e12].map(durationLiteral), ['1ns', '4.096us', '1.5ms', '1.073741824s', '7200s']);
+  equal(
+    [1, 4096, 1.5e6, 2 ** 30, 7.2e12].map((nanos) => durationLiteral(nanos, Math.ceil)),
+    ['1ns', '4.1us', '1.5ms', '1.08s', '7200s'],
+  );
 });
 
 test('a histogram becomes cells of time and duration', () => {
@@ -34,5 +37,23 @@ test('a histogram becomes cells of time and duration', () => {
   equal(cells, [
     { column: 0, row: 2, spans: 3, failed: 1 },
     { column: 2, row: 3, spans: 4, failed: 0 },
+  ]);
+});
+
+test('600 ms and 1 s get rows of their own', () => {
+  const whole = {
+    times: [0, 1],
+    durations: [2 ** 28, 2 ** 29, 2 ** 30],
+    cells: [{ column: 0, row: 1, spans: 9, failed: 3 }],
+  };
+  const upper = { times: [0, 1], durations: [2 ** 29, 2 ** 30], cells: [{ column: 0, row: 0, spans: 2, failed: 2 }] };
+  const { durations, cells } = halved(whole, upper);
+  equal(
+    durations.map((nanos) => Math.round(nanos / 1e6)),
+    [268, 380, 537, 759, 1074],
+  );
+  equal(cells, [
+    { column: 0, row: 2, spans: 7, failed: 1 },
+    { column: 0, row: 3, spans: 2, failed: 2 },
   ]);
 });

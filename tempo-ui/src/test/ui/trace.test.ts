@@ -4,8 +4,9 @@ import { aligned } from '../../main/ui/trace/clocks';
 import { changeOf, compared } from '../../main/ui/trace/comparison';
 import { flameOf } from '../../main/ui/trace/flame';
 import { conversationOf } from '../../main/ui/trace/genAi';
-import { errorsIn, idOf, nameOf, placeOf, type Trace } from '../../main/ui/trace/model';
+import { errorsIn, idOf, nameOf, namesInRun, placeOf, type Trace } from '../../main/ui/trace/model';
 import { outlineOf, type Details } from '../../main/ui/trace/otlp';
+import { repeatsIn } from '../../main/ui/trace/repeats';
 import { foldingOf, foldingText, revealing, rowsOf, turned } from '../../main/ui/trace/rows';
 import { treeOf } from '../../main/ui/trace/tree';
 import { equal, test } from './testing';
@@ -51,7 +52,7 @@ function shown(trace: Trace, fold = '', only?: number[], selected = -1): string[
   return [...place].map(
     (row, i) =>
       '.'.repeat(level[i]!) +
-      (row < 0 ? `${trace.runs.count[~row]}×${nameOf(trace, trace.runs.first[~row]!)}` : nameOf(trace, row) || '?'),
+      (row < 0 ? `${trace.runs.count[~row]}×${namesInRun(trace, ~row).join('+')}` : nameOf(trace, row) || '?'),
   );
 }
 
@@ -215,4 +216,30 @@ test('conversations are read in the current and in older forms, also if they are
   );
   equal(lines({ 'gen_ai.input.messages': '[{"role":"user","content":"Hi"},null]' }), ['user: Hi', 'unknown: ']);
   equal(lines({ 'gen_ai.input.messages': '[{"role":"us' }), ['input: [{"role":"us']);
+});
+
+test('a loop with two statements is one row, and each is reported as repeated', () => {
+  const loop = Array.from(
+    { length: 25 },
+    (_, i) => `${100 + i} 1 ${4 * i} ${i % 2 === 0 ? 3 : 1} shop 3 ${i % 2 === 0 ? 'price' : 'stock'}`,
+  );
+  const trace = traceOf('1 - 0 100 shop 2 cart', ...loop);
+  equal(shown(trace), ['cart', '.12×price+stock', '.price']);
+  equal(
+    repeatsIn(trace).map(({ place, calls, time }) => [nameOf(trace, place), calls, time]),
+    [
+      ['price', 13, 39],
+      ['stock', 12, 12],
+    ],
+  );
+});
+
+test('parallel calls count their time once, and quick ones are not reported', () => {
+  const calls = (name: string, first: number, length: number) =>
+    Array.from({ length: 10 }, (_, i) => `${first + i} 1 ${i} ${length} shop 3 ${name}`);
+  const trace = traceOf('1 - 0 200 shop 2 search', ...calls('shard', 100, 50), ...calls('cache', 200, 1));
+  equal(
+    repeatsIn(trace).map(({ calls, time }) => [calls, time]),
+    [[10, 59]],
+  );
 });

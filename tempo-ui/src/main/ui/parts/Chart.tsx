@@ -41,6 +41,8 @@ const MOST = 12;
 const FEW = 4;
 const MOST_EXAMPLES = 24;
 const DRAGGED = 5;
+/** The width of a digit of a label, in pixels. */
+const CHARACTER = 7;
 
 /**
  * A time series chart. Dragging zooms, and dots are exemplars. The pointer or the arrow keys select a time: the legend
@@ -68,7 +70,7 @@ export function Chart({ series, range, unit, title, bad = false, height = 190, t
   const scale = unit === 'seconds' ? scaleOf(top) : 1;
   const levels = ticks(0, top / scale, 4).map((level) => level * scale);
   const highest = Math.max(top * 1.04, levels.at(-1) ?? 0);
-  const left = 10 + 6.6 * Math.max(...levels.map((level) => amount(level, unit).length), 3);
+  const left = 10 + CHARACTER * Math.max(...levels.map((level) => amount(level, unit).length), 3);
   const [start, end] = [range.start * 1000, range.end * 1000];
   const x = (t: number) => left + ((t - start) / (end - start)) * (width - left - RIGHT);
   const y = (value: number) => TOP + (1 - value / highest) * (height - TOP - BOTTOM);
@@ -190,11 +192,13 @@ export function Chart({ series, range, unit, title, bad = false, height = 190, t
                 </text>
               </g>
             ))}
-            {roundTimes(start, end, Math.max(2, width / 84)).map((t) => (
-              <text class="when" x={x(t)} y={height - 5} text-anchor="middle">
-                {axisTime(t)}
-              </text>
-            ))}
+            {roundTimes(start, end, Math.max(2, width / 84))
+              .filter((t) => x(t) + (CHARACTER * axisTime(t).length) / 2 <= width)
+              .map((t) => (
+                <text class="when" x={x(t)} y={height - 5} text-anchor="middle">
+                  {axisTime(t)}
+                </text>
+              ))}
             {[...shown].reverse().map((line) => (
               <g class={`series ${bad ? 'bad' : line.look.class}`} style={line.look.style} key={line.name}>
                 {shown.length === 1 && <path class="below" d={areaOf(line, x, y)} />}

@@ -23,6 +23,9 @@ const LARGEST = 2.5;
 const PAN = 80;
 const DRAGGED = 4;
 const LOWEST = 220;
+/** In a window narrower than this many pixels, the picture begins at a scale at which its text can be read. */
+const NARROW = 700;
+const READABLE = 0.8;
 /** Pixels of the window that the header and the query take. */
 const ABOVE = 220;
 
@@ -31,9 +34,14 @@ export function Viewport({ label, width: wide, height: high, children }: Props) 
   const { element, width } = useWidth<HTMLDivElement>();
   const [moved, setMoved] = useState<Transform>();
   const drag = useRef<{ x: number; y: number; from: Transform; dragged: boolean }>();
-  useEffect(() => setMoved(undefined), [wide, high, width]);
+
   const least = Math.min(1, width / wide, Math.max(LOWEST, innerHeight - ABOVE) / high);
-  const height = Math.max(LOWEST, Math.ceil(high * least));
+  const first = width < NARROW ? Math.max(least, READABLE) : least;
+  const height = Math.max(LOWEST, Math.min(innerHeight - ABOVE, Math.ceil(high * first)));
+  useEffect(
+    () => setMoved(first > least ? { scale: first, x: 0, y: (height - high * first) / 2 } : undefined),
+    [wide, high, width],
+  );
   const now = moved ?? { scale: least, x: (width - wide * least) / 2, y: (height - high * least) / 2 };
   // The centre of the viewport stays within the picture.
   const move = ({ scale, x, y }: Transform) =>

@@ -14,8 +14,8 @@ export interface Selection {
 /** The duration bounds as conditions. */
 export function durationConditions(field: string, { over, upTo }: Selection): Condition[] {
   return [
-    ...(over === undefined ? [] : [{ field, operator: '>', value: durationLiteral(over) }]),
-    ...(upTo === undefined ? [] : [{ field, operator: '<=', value: durationLiteral(upTo) }]),
+    ...(over === undefined ? [] : [{ field, operator: '>', value: durationLiteral(over, Math.floor) }]),
+    ...(upTo === undefined ? [] : [{ field, operator: '<=', value: durationLiteral(upTo, Math.ceil) }]),
   ];
 }
 
@@ -38,8 +38,13 @@ const UNITS: [string, number][] = [
   ['ns', 1],
 ];
 
-/** Nanoseconds in TraceQL syntax. They are not rounded, so the query finds the spans that the selection counted. */
-export function durationLiteral(nanos: number): string {
+/**
+ * Nanoseconds in TraceQL syntax, with three digits.
+ *
+ * @param round outwards, so that the query finds all spans that the selection counted
+ */
+export function durationLiteral(nanos: number, round: (value: number) => number): string {
   const [unit, size] = UNITS.find(([, nanosOfUnit]) => nanos >= nanosOfUnit) ?? UNITS.at(-1)!;
-  return `${Math.round(nanos) / size}${unit}`;
+  const last = 10 ** Math.max(0, Math.floor(Math.log10(Math.max(1, nanos))) - 2);
+  return `${(round(nanos / last) * last) / size}${unit}`;
 }

@@ -14,6 +14,7 @@ import {
   type SpanEvent,
 } from './otlp';
 import { readOutline, type Outline } from './outline';
+import { repeatsIn, type Repeat } from './repeats';
 import { attributeNames, groupsOf, type Group } from './statistics';
 import { treeOf } from './tree';
 
@@ -129,6 +130,10 @@ export class Analysis {
   /** For the spans that have been added. */
   annotations(): Annotations {
     return annotationsOf(this.trace, (place) => this.detailsOf(place));
+  }
+
+  repeats(): Repeat[] {
+    return repeatsIn(this.trace);
   }
 
   flame(focus: number): Frame[] {

@@ -75,7 +75,7 @@ function aboutOf({ attributes }: Details, name: string): string {
   const target =
     first('db.query.text', 'db.statement') ??
     model ??
-    (path && (query ? `${path}?${query}` : path)) ??
+    (path && (query ? `${path}?${query.replace(/^\?/, '')}` : path)) ??
     first('url.full', 'http.url')?.replace(/^https?:\/\//, '') ??
     first('http.target', 'http.route', 'messaging.destination.name', 'gen_ai.tool.name', 'server.address');
   const tokens = (input ?? output) === undefined ? '' : `${input ?? 0} → ${output ?? 0} tokens`;

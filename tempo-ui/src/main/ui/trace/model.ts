@@ -48,16 +48,19 @@ export interface CriticalPath {
   to: Float64Array;
 }
 
-/** Runs of consecutive equal siblings, sorted by position. */
+/** Runs of siblings that repeat, sorted by position: equal ones, or the same few in turn, as a loop makes them. */
 export interface Runs {
   first: Int32Array;
   /** The position after the last sibling and its descendants. */
   end: Int32Array;
+  /** The number of repetitions, and of siblings in each. */
   count: Uint32Array;
+  period: Uint8Array;
   /** Total nanoseconds. */
   total: Float64Array;
 }
 
+export const CLIENT = 3;
 export const ERROR = 2;
 export const ABSENT = 255;
 export const KINDS = ['', 'internal', 'server', 'client', 'producer', 'consumer'];
@@ -134,4 +137,13 @@ export function errorsIn({ status }: Trace): Int32Array {
   const errors: number[] = [];
   status.forEach((one, place) => one === ERROR && errors.push(place));
   return Int32Array.from(errors);
+}
+
+/** The names of the siblings that a run repeats. */
+export function namesInRun(trace: Trace, run: number): string[] {
+  const names: string[] = [];
+  for (let place = trace.runs.first[run]!; names.length < trace.runs.period[run]!; place = after(trace, place)) {
+    names.push(nameOf(trace, place));
+  }
+  return names;
 }

@@ -4,6 +4,7 @@ import type { Outline } from './outline';
 import { measure } from './times';
 
 const LEAST_RUN = 10;
+const LONGEST_PERIOD = 4;
 
 export function treeOf({ start, texts, spans, message }: Outline): Trace {
   const received = spans.start.length;
@@ -64,7 +65,13 @@ export function emptyTrace(count: number): Trace {
     events: new Uint32Array(count),
     misfits: false,
     path: { place: new Int32Array(), from: new Float64Array(), to: new Float64Array() },
-    runs: { first: new Int32Array(), end: new Int32Array(), count: new Uint32Array(), total: new Float64Array() },
+    runs: {
+      first: new Int32Array(),
+      end: new Int32Array(),
+      count: new Uint32Array(),
+      period: new Uint8Array(),
+      total: new Float64Array(),
+    },
   };
 }
 
@@ -133,32 +140,43 @@ function standIn(trace: Trace, place: number): void {
 }
 
 /**
- * Runs of many consecutive siblings with the same service and name. Those that contain errors are not mixed with the
- * others.
+ * Runs of siblings whose services and names repeat many times. Those that contain errors are not mixed with the others.
  */
 export function runsIn(trace: Trace): Runs {
-  const found: { first: number; end: number; count: number; total: number }[] = [];
+  const found: { first: number; end: number; count: number; period: number; total: number }[] = [];
   const errorsBefore = new Uint32Array(trace.count + 1);
   trace.status.forEach((status, place) => (errorsBefore[place + 1] = errorsBefore[place]! + Number(status === ERROR)));
   const hasErrors = (place: number) => errorsBefore[after(trace, place)]! > errorsBefore[place]!;
-  const look = (begin: number, end: number) => {
-    for (let first = begin; first < end;) {
-      const run = { first, end: after(trace, first), count: 1, total: trace.length[first]! };
-      while (run.end < end && alike(trace, first, run.end) && hasErrors(first) === hasErrors(run.end)) {
-        run.count++;
-        run.total += trace.length[run.end]!;
-        run.end = after(trace, run.end);
+  const repeats = (a: number, b: number) => alike(trace, a, b) && hasErrors(a) === hasErrors(b);
+  const runAt = (siblings: number[], at: number) => {
+    for (let period = 1; period <= LONGEST_PERIOD; period++) {
+      let end = at + period;
+      while (end < siblings.length && repeats(siblings[end - period]!, siblings[end]!)) {
+        end++;
       }
-      if (run.count >= LEAST_RUN) {
+      const count = Math.floor((end - at) / period);
+      if (count >= LEAST_RUN) {
+        const members = siblings.slice(at, at + count * period);
+        const total = members.reduce((sum, place) => sum + trace.length[place]!, 0);
+        return { first: members[0]!, end: after(trace, members.at(-1)!), count, period, total };
+      }
+    }
+    return undefined;
+  };
+  const look = (parent: number) => {
+    const siblings = childrenOf(trace, parent);
+    for (let at = 0; at + LEAST_RUN <= siblings.length;) {
+      const run = runAt(siblings, at);
+      if (run) {
         found.push(run);
       }
-      first = run.end;
+      at += run ? run.count * run.period : 1;
     }
   };
-  look(0, trace.count);
+  look(-1);
   for (let place = 0; place < trace.count; place++) {
     if (trace.below[place]! >= LEAST_RUN) {
-      look(place + 1, after(trace, place));
+      look(place);
     }
   }
   found.sort((a, b) => a.first - b.first);
@@ -166,6 +184,7 @@ export function runsIn(trace: Trace): Runs {
     first: Int32Array.from(found, (run) => run.first),
     end: Int32Array.from(found, (run) => run.end),
     count: Uint32Array.from(found, (run) => run.count),
+    period: Uint8Array.from(found, (run) => run.period),
     total: Float64Array.from(found, (run) => run.total),
   };
 }

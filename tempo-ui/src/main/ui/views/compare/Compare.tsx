@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 
 import { visible } from '../../api/values';
@@ -7,28 +8,30 @@ import { useAnswer } from '../../state/answer';
 import { change, linkTo, useView } from '../../state/url';
 import { causeIn } from '../../trace/cause';
 import { changeOf, type Change, type Comparison } from '../../trace/comparison';
-import { errorsIn, idOf, nameOf, placeOf, serviceOf, type Trace } from '../../trace/model';
+import { after, errorsIn, idOf, nameOf, placeOf, serviceOf, type Trace } from '../../trace/model';
 import { OpenTrace } from '../../trace/openTrace';
 import { foldingOf, foldingText, revealing, rowsOf, turned } from '../../trace/rows';
-import { typicalFor } from '../../trace/typical';
+import { typicalFor, type Typical } from '../../trace/typical';
 import { ChangedFields, DetailsOfBoth } from './ChangedFields';
 import { ComparedSpans } from './ComparedSpans';
 
 /** Two traces in one tree. If no first trace is given, a typical trace like the second is used. */
 export function Compare() {
-  const { a, b, tenant } = useView();
+  const { a, b, typical, tenant } = useView();
   const { value: second, failure } = useAnswer(
     async (signal) => (b ? OpenTrace.read(b, signal) : undefined),
     [b, tenant],
   );
-  const { failure: noneTypical } = useAnswer(
-    async (signal) => {
-      if (second && !a) {
-        change({ a: await typicalFor(second.id, second.trace, signal) }, true);
-      }
-    },
-    [second, a],
+  const wantsTypical = !a || typical !== undefined;
+  const { value: partners, failure: noneTypical } = useAnswer(
+    async (signal) => (second?.trace.count && wantsTypical ? typicalFor(second.id, second.trace, signal) : undefined),
+    [second, wantsTypical],
   );
+  useEffect(() => {
+    if (partners && !a) {
+      change({ a: partners.ids[0], typical: '1' }, true);
+    }
+  }, [partners]);
   const first = useAnswer(async (signal) => (a ? OpenTrace.read(a, signal) : undefined), [a, tenant]);
   const both = useAnswer(
     async () => (first.value && second ? first.value.analyst.compared(second.trace) : undefined),
@@ -43,13 +46,15 @@ export function Compare() {
     <>
       <section class="heading compare">
         <h1>Compare</h1>
-        <Side name="a" open={first.value} />
+        <Side name="a" open={first.value}>
+          {typical && partners && a && <Partners partners={partners} shown={a} />}
+        </Side>
         <button
           type="button"
           class="quiet icon"
           title="Swap"
           aria-label="Swap the traces"
-          onClick={() => change({ a: b, b: a })}
+          onClick={() => change({ a: b, b: a, typical: undefined })}
         >
           ⇄
         </button>
@@ -72,8 +77,33 @@ export function Compare() {
   );
 }
 
+/** Says how the first trace was chosen, and offers the next one. */
+function Partners({ partners: { ids, among }, shown }: { partners: Typical; shown: string }) {
+  const next = ids[(ids.indexOf(shown) + 1) % ids.length];
+  return (
+    <>
+      <span class="hint" title="Takes the median time of the requests of this kind that succeeded before the second">
+        {`typical of ${among.toLocaleString('en')}`}
+      </span>
+      {next !== shown && (
+        <button type="button" class="quiet" onClick={() => change({ a: next, span: undefined, fold: undefined })}>
+          Another
+        </button>
+      )}
+    </>
+  );
+}
+
 /** One of the traces, and the field to choose another. */
-function Side({ name, open }: { name: 'a' | 'b'; open: OpenTrace | undefined }) {
+function Side({
+  name,
+  open,
+  children,
+}: {
+  name: 'a' | 'b';
+  open: OpenTrace | undefined;
+  children?: ComponentChildren;
+}) {
   const trace = open?.trace.count ? open.trace : undefined;
   return (
     <div class={`side ${name}`}>
@@ -83,6 +113,7 @@ function Side({ name, open }: { name: 'a' | 'b'; open: OpenTrace | undefined }) 
           event.preventDefault();
           change({
             [name]: new FormData(event.currentTarget).get('id')?.toString().trim(),
+            typical: undefined,
             span: undefined,
             fold: undefined,
           });
@@ -107,8 +138,9 @@ function Side({ name, open }: { name: 'a' | 'b'; open: OpenTrace | undefined }) 
         </a>
       )}
       {trace && (
-        <span class="hint">{`${duration(trace.duration)} · ${time(Number(trace.start / 1_000_000n), true)} · ${count(trace.count, 'span')}`}</span>
+        <span class="hint">{`${duration(requestTime(trace))} · ${time(Number(trace.start / 1_000_000n), true)} · ${count(trace.count, 'span')}`}</span>
       )}
+      {children}
     </div>
   );
 }
@@ -144,7 +176,7 @@ function Differences({ first, second, both }: { first: OpenTrace; second: OpenTr
     <>
       <p class="verdict">
         <b>{outcome}</b>
-        {verdictOn(both, first.trace.duration, second.trace.duration)}
+        {verdictOn(both, requestTime(first.trace), requestTime(second.trace))}
       </p>
       <div class="tools">
         <div class="tabs" role="tablist">
@@ -205,6 +237,11 @@ function Differences({ first, second, both }: { first: OpenTrace; second: OpenTr
       )}
     </>
   );
+}
+
+/** Nanoseconds that the caller waited: the time of the root, without work that outlasts it. */
+function requestTime(trace: Trace): number {
+  return after(trace, 0) === trace.count ? trace.length[0]! : trace.duration;
 }
 
 /** Says that only one of the traces failed, and where; empty if both or neither did. */

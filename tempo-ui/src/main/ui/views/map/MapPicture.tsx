@@ -11,7 +11,7 @@ import { layOut, pack } from './layers';
 const WIDTH = 172;
 const HEIGHT = 38;
 const ROW = 56;
-const GAP = 164;
+const GAP = 190;
 const PACKED_ROW = 46;
 const PACKED_GAP = 48;
 const MARGIN = 20;
@@ -79,6 +79,7 @@ export function MapPicture({ places, calls, view }: { places: Place[]; calls: Ca
   const labelled = lines.filter(({ call }) => !packed || (near !== undefined && !dimmed(call)));
   apart(labelled.map(({ label }) => label));
   const look = (call: Call) => (call.failed >= FAILING * call.count ? 'bad' : '');
+  const names = new Map(places.map(({ key, name }) => [key, name]));
   const neighbours = new Set(calls.filter((call) => !dimmed(call)).flatMap(({ from, to }) => [from, to]));
   return (
     <Viewport label="Map of the calls, which the table below lists" width={whole} height={height}>
@@ -104,6 +105,7 @@ export function MapPicture({ places, calls, view }: { places: Place[]; calls: Ca
           <path
             key={`${call.from}\n${call.to}`}
             class={`call ${look(call)}${dimmed(call) ? ' dimmed' : ''}`}
+            style={hue(names.get(call.from) ?? '')}
             d={curve(points)}
             stroke-width={1.2 + 3 * Math.sqrt(call.count / most)}
             marker-end={`url(#arrow${look(call)})`}
@@ -159,7 +161,7 @@ export function MapPicture({ places, calls, view }: { places: Place[]; calls: Ca
 
 function figuresOf(call: Call): { calls: string; p95: string; wrong: string; width: number } {
   const calls = `${amount(call.count, 'count')}×`;
-  const p95 = ` ${amount(call.p95, 'seconds')}`;
+  const p95 = ` p95 ${amount(call.p95, 'seconds')}`;
   const wrong = call.failed > 0 ? ` ✕${amount(call.failed / call.count, 'share')}` : '';
   return { calls, p95, wrong, width: CHARACTER * (calls + p95 + wrong).length + 6 };
 }

@@ -36,6 +36,7 @@ const OUTSIDE = OUTSIDE_CONDITIONS.map(conditionText).join(' && ');
 const SYSTEMS = ['span.db.system.name', 'span.db.system'];
 const DATABASE = `${OUTSIDE} && (${SYSTEMS.map((name) => `${name} != nil`).join(' || ')})`;
 const ADDRESS = 'span.server.address';
+const PORT = 'span.server.port';
 const OTHER = `${OUTSIDE} && ${SYSTEMS.map((name) => `${name} = nil`).join(' && ')} && ${ADDRESS} != nil`;
 
 /** SDKs export every five seconds. Until the server's span has arrived, a call looks like an external one. */
@@ -117,17 +118,19 @@ export async function callsOf(
     },
     {
       where: OTHER,
-      by: [SERVICE, ADDRESS],
+      by: [SERVICE, ADDRESS, PORT],
       find: (series) => {
         const [from, address] = [labelOf(series, SERVICE) ?? '', labelOf(series, ADDRESS) ?? ''];
+        const port = labelOf(series, PORT);
         const spans = [
           condition(series, SERVICE),
           condition(series, ADDRESS),
+          present(port) ? condition(series, PORT) : absent(PORT),
           ...SYSTEMS.map(absent),
           ...OUTSIDE_CONDITIONS,
         ];
         return settled.some((one) => labelOf(one, SERVICE) === from && labelOf(one, ADDRESS) === address)
-          ? call(place('service', from), place('external', address), spans)
+          ? call(place('service', from), place('external', present(port) ? `${address}:${port}` : address), spans)
           : undefined;
       },
     },

@@ -1,11 +1,12 @@
 import { labelOf, occupied, seriesOf, stepOf, type Series } from '../../api/metrics';
+import { alsoWith } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
 
 /** Span counts by start time and duration. */
 export interface Density {
   /** The edges of columns in unix milliseconds, ascending. */
   times: number[];
-  /** The edges of rows in nanoseconds, ascending: powers of two. */
+  /** The edges of rows in nanoseconds, ascending. */
   durations: number[];
   cells: Cell[];
 }
@@ -17,16 +18,24 @@ export interface Cell {
   failed: number;
 }
 
+/** Queries that select all spans, and those of them that count as failed. */
+interface Queries {
+  all: string;
+  failed: string;
+}
+
 const FEWEST_ROWS = 6;
+/** Halving the rows reads all spans again, without the help of an index. These are the limits for doing so. */
+const HALVED_UP_TO = { rows: 14, spans: 100_000, seconds: 6 * 3600 };
 
 /**
- * Counts spans by time and duration. Where they are in a small part of the time, it counts that part.
+ * Counts spans by time and duration. Where they are in a small part of the time, it counts that part. Histograms have a
+ * bucket for each doubling; where that is cheap, the upper halves of the buckets are counted too, for twice the rows.
  *
- * @param queries select all spans, and those of them that count as failed
  * @param measure `duration`, or `trace:duration`
  */
 export async function densityOf(
-  queries: { all: string; failed: string },
+  queries: Queries,
   measure: string,
   range: Range,
   signal: AbortSignal,
@@ -37,10 +46,60 @@ export async function densityOf(
       .series ?? [];
   const all = await histogram(queries.all);
   const part = occupied(all, range);
-  if (part && step > 1 && 4 * (part.end - part.start) < range.end - range.start) {
+  if (!part) {
+    return undefined;
+  }
+  if (step > 1 && 4 * (part.end - part.start) < range.end - range.start) {
     return densityOf(queries, measure, part, signal);
   }
-  return part && cellsOf(all, queries.failed === queries.all ? all : await histogram(queries.failed), range, step);
+  const allFailed = queries.failed === queries.all;
+  const whole = cellsOf(all, allFailed ? all : await histogram(queries.failed), range, step);
+  const spans = whole.cells.reduce((sum, cell) => sum + cell.spans, 0);
+  if (
+    spans === 0 ||
+    spans > HALVED_UP_TO.spans ||
+    whole.durations.length - 1 > HALVED_UP_TO.rows ||
+    range.end - range.start > HALVED_UP_TO.seconds
+  ) {
+    return whole;
+  }
+  const upperHalves = whole.durations
+    .slice(1)
+    .map((upTo) => `(${measure} > ${middleBelow(upTo)}ns && ${measure} <= ${Math.round(upTo)}ns)`)
+    .join(' || ');
+  const upper = histogram(alsoWith(queries.all, upperHalves));
+  const both = await Promise.all([upper, allFailed ? upper : histogram(alsoWith(queries.failed, upperHalves))]);
+  return halved(whole, cellsOf(...both, range, step));
+}
+
+/** The middle, on a logarithmic axis, of the bucket that ends at a power of two. */
+function middleBelow(nanos: number): number {
+  return Math.round(nanos / Math.SQRT2);
+}
+
+/** Splits each row in two, given the counts of the upper halves. */
+export function halved({ times, durations, cells }: Density, upper: Density): Density {
+  const above = new Map(upper.cells.map((cell) => [`${cell.column} ${upper.durations[cell.row]}`, cell]));
+  return {
+    times,
+    durations: durations.flatMap((edge, i) => (i === 0 ? [edge] : [middleBelow(edge), edge])),
+    cells: cells
+      .flatMap(({ column, row, spans, failed }) => {
+        // Spans may arrive between the queries.
+        const half = above.get(`${column} ${durations[row]}`);
+        const high = { spans: Math.min(spans, half?.spans ?? 0), failed: Math.min(failed, half?.failed ?? 0) };
+        return [
+          {
+            column,
+            row: 2 * row,
+            spans: spans - high.spans,
+            failed: Math.min(spans - high.spans, failed - high.failed),
+          },
+          { column, row: 2 * row + 1, ...high },
+        ];
+      })
+      .filter(({ spans }) => spans > 0),
+  };
 }
 
 /** Puts the series of two histograms into cells. */

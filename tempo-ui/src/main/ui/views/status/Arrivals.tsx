@@ -1,6 +1,6 @@
 import type { ServerSettings } from '../../api/server';
 import { visible } from '../../api/values';
-import { amount, time } from '../../parts/format';
+import { amount, count, time } from '../../parts/format';
 import { Service } from '../../parts/Parts';
 import { queryOf } from '../../query/conditions';
 import { linkTo } from '../../state/url';
@@ -19,6 +19,8 @@ interface Counts {
 export interface Ingest extends Counts {
   since: string;
   services: (Counts & { tenant: string; service: string })[];
+  /** Web pages whose spans were refused; `setting` is the key that would allow them. */
+  refusedOrigins?: { origin: string; setting: string; requests: number; lastRefused: string }[];
 }
 
 /** From this share on, a disk is shown as nearly full. */
@@ -35,6 +37,12 @@ export function Arrivals({ ingest }: { ingest: Ingest }) {
   return (
     <section class="arrivals">
       <h2>{`Spans since ${timeOf(ingest.since)}`}</h2>
+      {ingest.refusedOrigins?.map(({ origin, setting, requests, lastRefused }) => (
+        <p class="note problem">
+          {`${count(requests, 'request')} from pages of ${visible(origin)} ${requests === 1 ? 'was' : 'were'} refused, the last at ${timeOf(lastRefused)}. To accept their spans, add this origin to `}
+          <code>{setting}</code>.
+        </p>
+      ))}
       <table>
         <thead>
           <tr>

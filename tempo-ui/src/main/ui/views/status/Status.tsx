@@ -4,14 +4,18 @@ import { ApiError, ask, askJson, rootAddress } from '../../api/client';
 import type { ServerSettings } from '../../api/server';
 import { count } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
+import { useAnswer } from '../../state/answer';
 import { change, useView } from '../../state/url';
 import { Arrivals, Disks, type Ingest } from './Arrivals';
+
+type Part = [name: string, state: string, reason: string];
 
 interface Report {
   version: string;
   /** The reason if the process is not ready. */
   unready: string;
-  parts: [name: string, state: string, reason: string][];
+  /** Absent if the token lacks the role for the status pages. */
+  parts?: Part[];
   /** Absent without `peers.enabled`. */
   peers?: Peers;
   /** Absent in a process without a distributor; an error if it cannot be read. */
@@ -39,19 +43,30 @@ async function report(): Promise<Report> {
       () => '',
       (failure: ApiError) => failure.message,
     ),
-    text('status/services'),
+    text('status/services').catch(unlessForbidden),
     ask('settings').then((response) => response.json() as Promise<ServerSettings>),
   ]);
+  const known = { version: build.buildVersion ?? '', unready, disks: settings.disks };
+  if (services === undefined) {
+    return known;
+  }
   // A heading, the column names, then a row for each part; columns are separated by two or more spaces.
   const rows = services.trim().split('\n').slice(2);
   const parts = rows
     .map((row) => row.trim().split(/\s{2,}/))
-    .map(([name = '', state = '', reason = '']): Report['parts'][0] => [name, state, reason]);
+    .map(([name = '', state = '', reason = '']): Part => [name, state, reason]);
   const peers = parts.some(([name]) => name === 'peers') ? await askStatus<Peers>('peers') : undefined;
   const ingest = await askStatus<Ingest>('ingest').catch((failure: ApiError) =>
     failure.status === 404 ? undefined : failure,
   );
-  return { version: build.buildVersion ?? '', unready, parts, peers, ingest, disks: settings.disks };
+  return { ...known, parts, peers, ingest };
+}
+
+function unlessForbidden(failure: unknown): undefined {
+  if (failure instanceof ApiError && failure.status === 403) {
+    return undefined;
+  }
+  throw failure;
 }
 
 async function askStatus<T>(page: string): Promise<T> {
@@ -85,10 +100,8 @@ function Instances({ peers }: { peers: Peers }) {
 
 /** The server's health and configuration. */
 export function Status() {
-  const view = useView();
-  const mode = view.config ?? 'diff';
   const [state, setState] = useState<Report>();
-  const [config, setConfig] = useState('');
+
   const [failure, setFailure] = useState<unknown>();
   useEffect(() => {
     document.title = 'Status – tempo';
@@ -105,12 +118,7 @@ export function Status() {
       clearTimeout(timer);
     };
   }, []);
-  useEffect(() => {
-    const path = `status/config${mode === 'all' ? '' : `?mode=${mode}`}`;
-    text(path)
-      .then((page) => setConfig(page.replace(/^GET .*\n---\n/, '')))
-      .catch((reason: Error) => setConfig(reason.message));
-  }, [mode]);
+
   return (
     <>
       {failure !== undefined && <Problem failure={failure} />}
@@ -121,20 +129,13 @@ export function Status() {
           <p>{`Version ${state.version}`}</p>
           {state.peers && <Instances peers={state.peers} />}
           {state.disks && <Disks disks={state.disks} />}
-          <details open={state.parts.some(([, status]) => status !== 'Running')}>
-            <summary>{`${state.parts.filter(([, status]) => status === 'Running').length} of ${count(state.parts.length, 'component')} running`}</summary>
-            <table>
-              <tbody>
-                {state.parts.map(([name, status, reason]) => (
-                  <tr>
-                    <th scope="row">{name}</th>
-                    <td class={status === 'Running' ? 'fine' : 'wrong'}>{status}</td>
-                    <td>{reason}</td>
-                  </tr>
-                ))}
-              </tbody>
-            </table>
-          </details>
+          {state.parts ? (
+            <Components parts={state.parts} />
+          ) : (
+            <p>
+              Components, counts of spans and the configuration are shown to tokens with the role <code>admin</code>.
+            </p>
+          )}
         </section>
       )}
       {state?.ingest instanceof Error ? (
@@ -142,19 +143,49 @@ export function Status() {
       ) : (
         state?.ingest?.since && <Arrivals ingest={state.ingest} />
       )}
-      <section class="config">
-        <h2>Configuration</h2>
-        <select
-          aria-label="Which configuration"
-          value={mode}
-          onChange={(event) => change({ config: event.currentTarget.value })}
-        >
-          {Object.entries(MODES).map(([value, label]) => (
-            <option value={value || 'all'}>{label}</option>
-          ))}
-        </select>
-        <pre>{config.trim().replace(/^\{\}$/, '') || 'Nothing: all keys have their defaults.'}</pre>
-      </section>
+      {state?.parts && <Configuration />}
     </>
+  );
+}
+
+function Components({ parts }: { parts: Part[] }) {
+  const running = parts.filter(([, status]) => status === 'Running').length;
+  return (
+    <details open={running < parts.length}>
+      <summary>{`${running} of ${count(parts.length, 'component')} running`}</summary>
+      <table>
+        <tbody>
+          {parts.map(([name, status, reason]) => (
+            <tr>
+              <th scope="row">{name}</th>
+              <td class={status === 'Running' ? 'fine' : 'wrong'}>{status}</td>
+              <td>{reason}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </details>
+  );
+}
+
+function Configuration() {
+  const mode = useView().config ?? 'diff';
+  const { value, failure } = useAnswer(() => text(`status/config${mode === 'all' ? '' : `?mode=${mode}`}`), [mode]);
+  const config = value?.replace(/^GET .*\n---\n/, '').trim();
+  return (
+    <section class="config">
+      <h2>Configuration</h2>
+      <select
+        aria-label="Which configuration"
+        value={mode}
+        onChange={(event) => change({ config: event.currentTarget.value })}
+      >
+        {Object.entries(MODES).map(([value, label]) => (
+          <option value={value || 'all'}>{label}</option>
+        ))}
+      </select>
+      {failure !== undefined && <Problem failure={failure} />}
+      {config !== undefined && <pre>{config.replace(/^\{\}$/, '') || 'Nothing: all keys have their defaults.'}</pre>}
+    </section>
   );
 }

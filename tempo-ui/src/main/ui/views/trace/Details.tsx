@@ -169,9 +169,21 @@ function Event({ event }: { event: SpanEvent }) {
       {others.length > 0 && <Fields attributes={others} scope="event" />}
       {stack && (
         <pre class="stack">
-          <LongText text={textOf(stack.value)} />
+          <LongText text={textOf(stack.value)} draw={stackTrace} />
         </pre>
       )}
     </div>
   );
+}
+
+/** Long frames wrap between the parts of a name and before the file, never within `File.java:35`. */
+function stackTrace(text: string) {
+  return visible(text)
+    .split(/(?=\()|(?<=\.)(?![\w$]+:\d)/)
+    .map((part) => (
+      <>
+        {part}
+        <wbr />
+      </>
+    ));
 }

@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { visible } from '../../api/values';
 import { hue } from '../../parts/colour';
 import { duration, ticks } from '../../parts/format';
-import { ABSENT, after, idOf, nameOf, serviceOf, type Trace } from '../../trace/model';
+import { ABSENT, after, idOf, nameOf, namesInRun, serviceOf, type Trace } from '../../trace/model';
 import { isFolded, type Folding, type Rows } from '../../trace/rows';
 
 /** Nanoseconds from the start of the trace. */
@@ -256,6 +256,7 @@ function Row({
   const end = !folded ? place + (run < 0 ? 1 : 0) : run >= 0 ? trace.runs.end[run]! : after(trace, place);
   const all: SpanRow = { place, end, run };
   const absent = trace.status[place] === ABSENT;
+  const name = visible(run < 0 ? nameOf(trace, place) : namesInRun(trace, run).join(' + '));
   const isSelected = run < 0 && place === selected;
   const toggle = (event: Event) => {
     event.stopPropagation();
@@ -287,8 +288,8 @@ function Row({
         ) : (
           <span class="label">
             <span class="of">{visible(serviceOf(trace, place))}</span>
-            <span class="operation" title={visible(nameOf(trace, place))}>
-              {visible(nameOf(trace, place))}
+            <span class="operation" title={name}>
+              {name}
             </span>
           </span>
         )}

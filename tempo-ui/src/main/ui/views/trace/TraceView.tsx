@@ -19,6 +19,7 @@ import { Events } from './Events';
 import { FindInTrace, useFound } from './FindInTrace';
 import { FlameGraph } from './FlameGraph';
 import { Minimap } from './Minimap';
+import { Repeats } from './Repeats';
 import type { Window } from './SpanTree';
 import { Statistics } from './Statistics';
 import { firstReceived, TraceHeading } from './TraceHeading';
@@ -137,6 +138,7 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
     <>
       <TraceHeading open={open} errors={errors.length} added={added} genAi={annotations?.genAi} onError={toError} />
       {cause >= 0 && <CauseOfTrace key={idOf(trace, cause)} open={open} place={cause} onClick={() => select(cause)} />}
+      <Repeats open={open} />
       {notesOn(open).map((text) => (
         <p class="note">{text}</p>
       ))}

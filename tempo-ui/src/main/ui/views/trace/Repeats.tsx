@@ -1,0 +1,30 @@
+import { visible } from '../../api/values';
+import { amount, duration } from '../../parts/format';
+import { Service } from '../../parts/Parts';
+import { useAnswer } from '../../state/answer';
+import { linkTo, useView } from '../../state/url';
+import { nameOf, serviceOf } from '../../trace/model';
+import type { OpenTrace } from '../../trace/openTrace';
+
+/** The calls that a trace repeats many times; each leads to its spans. */
+export function Repeats({ open }: { open: OpenTrace }) {
+  const view = useView();
+  const { value } = useAnswer(async () => ({ trace: open.trace, repeats: await open.analyst.repeats() }), [open]);
+  if (!value?.repeats.length) {
+    return null;
+  }
+  const { trace, repeats } = value;
+  return (
+    <ul class="repeats" aria-label="Repeated calls">
+      {repeats.map(({ place, calls, time }) => (
+        <li>
+          <a href={linkTo({ ...view, tab: undefined, find: nameOf(trace, place) })} title="Find these spans">
+            <b>{`${calls.toLocaleString('en')} ×`}</b> <Service name={serviceOf(trace, place)} />{' '}
+            <b>{visible(nameOf(trace, place))}</b>
+            {`, ${duration(time)}, ${amount(time / trace.duration, 'share')} of the trace`}
+          </a>
+        </li>
+      ))}
+    </ul>
+  );
+}
