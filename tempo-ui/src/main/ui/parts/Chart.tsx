@@ -1,6 +1,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
 import { labelOf, stepOf, type Exemplar, type Series, type Unit } from '../api/metrics';
+import type { Release } from '../api/releases';
 import { textOf, visible } from '../api/values';
 import type { Range } from '../state/range';
 import { Store, useStore } from '../state/store';
@@ -8,6 +9,7 @@ import { change, linkTo, show } from '../state/url';
 import { hue, hueAt } from './colour';
 import { amount, axisTime, duration, roundTimes, ticks, time } from './format';
 import { useWidth } from './Parts';
+import { ReleaseMarks } from './ReleaseMarks';
 
 interface Props {
   /** As returned by `/api/metrics/query_range`. */
@@ -21,6 +23,7 @@ interface Props {
   height?: number;
   /** The legend's values for the whole range, by series name. If absent, the legend shows the latest step. */
   totals?: Record<string, string>;
+  releases?: Release[];
   onZoom?(range: Range): void;
 }
 
@@ -48,7 +51,17 @@ const CHARACTER = 7;
  * A time series chart. Dragging zooms, and dots are exemplars. The pointer or the arrow keys select a time: the legend
  * shows its values, and Enter opens its exemplar.
  */
-export function Chart({ series, range, unit, title, bad = false, height = 190, totals, onZoom = zoom }: Props) {
+export function Chart({
+  series,
+  range,
+  unit,
+  title,
+  bad = false,
+  height = 190,
+  totals,
+  releases = [],
+  onZoom = zoom,
+}: Props) {
   const { element, width } = useWidth<HTMLDivElement>();
   const [all, setAll] = useState(false);
   const [only, setOnly] = useState<string>();
@@ -219,6 +232,11 @@ export function Chart({ series, range, unit, title, bad = false, height = 190, t
                 )}
               </g>
             ))}
+            <ReleaseMarks
+              releases={releases}
+              x={x}
+              area={{ left, right: width - RIGHT, top: TOP, bottom: height - BOTTOM }}
+            />
             {at !== undefined && (
               <g class="now">
                 <line x1={x(at)} x2={x(at)} y1={TOP} y2={height - BOTTOM} />

@@ -27,3 +27,8 @@ export function secondsOf(length: string): number | undefined {
   const [, count, unit] = /^(\d+)([smhd])$/.exec(length) ?? [];
   return count && unit ? Number(count) * SECONDS[unit]! : undefined;
 }
+
+/** The last quarter of a range: what "now" means when it is compared with the time before. */
+export function latestOf({ start, end }: Range): Range {
+  return { start: end - Math.ceil((end - start) / 4), end };
+}

@@ -1,6 +1,7 @@
 import { labelLiteral, labelOf, type Series } from '../../api/metrics';
 import { fieldName } from '../../api/tags';
 import { textOf } from '../../api/values';
+import { certainExcess } from '../../parts/shares';
 
 /** A value of a field, and its share among the selected and among the other spans, from 0 to 1. */
 export interface Share {
@@ -29,8 +30,6 @@ export interface Comparison {
 }
 
 const NEGLIGIBLE = 0.02;
-/** For a confidence of 95%, one-sided. */
-const Z = 1.645;
 
 /** The result of `compare` by field, largest difference first. */
 export function comparisonOf(series: Series[]): Comparison {
@@ -95,16 +94,8 @@ export function comparisonOf(series: Series[]): Comparison {
  * most.
  */
 function excess(share: { selected: number; others: number }, selected: number, others: number): number {
-  const least = wilsonBound(share.selected, selected, -Z) - wilsonBound(share.others, others, Z);
+  const least = certainExcess({ share: share.selected, size: selected }, { share: share.others, size: others });
   return least > NEGLIGIBLE ? least : 0;
-}
-
-/** A bound of the Wilson score interval for a share observed in a sample. */
-function wilsonBound(share: number, size: number, z: number): number {
-  const n = Math.max(1, size);
-  return (
-    (share + (z * z) / (2 * n) + z * Math.sqrt((share * (1 - share)) / n + (z * z) / (4 * n * n))) / (1 + (z * z) / n)
-  );
 }
 
 function quoted(key: string): string {

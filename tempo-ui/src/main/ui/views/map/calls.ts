@@ -1,4 +1,5 @@
 import { labelOf, valuesOf, type Series } from '../../api/metrics';
+import { SERVICE } from '../../api/releases';
 import { literalOf } from '../../api/values';
 import { conditionText, queryOf, type Condition } from '../../query/conditions';
 import { inTracesOf } from '../../query/spanFilters';
@@ -24,7 +25,6 @@ export interface Call {
   spans: Condition[];
 }
 
-const SERVICE = 'resource.service.name';
 const CALLER = `parent.${SERVICE}`;
 const BETWEEN = `${CALLER} != ${SERVICE}`;
 // The server's side of these calls sends no spans.

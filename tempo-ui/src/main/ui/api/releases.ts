@@ -1,0 +1,38 @@
+import type { Range } from '../state/range';
+import { labelOf, occupied, seriesOf, stepOf, type Series } from './metrics';
+
+/** A version of a service that runs beside an earlier one, or after it. */
+export interface Release {
+  service: string;
+  version: string;
+  /** The version that appeared before it. */
+  previous: string;
+  /** The start of the step in which it first appears, in unix seconds; undefined if it is no newer than `previous`. */
+  at?: number;
+}
+
+export const SERVICE = 'resource.service.name';
+export const VERSION = 'resource.service.version';
+
+/** The releases of all services in a range, the newest first. */
+export async function releasesOf(range: Range, signal: AbortSignal): Promise<Release[]> {
+  const query = `{ ${VERSION} != nil } | count_over_time() by (${SERVICE}, ${VERSION}) with (exemplars=false, sample=true)`;
+  return releasesIn((await seriesOf(query, range, signal)).series ?? [], range);
+}
+
+/** Finds the releases in span counts by service and version. */
+export function releasesIn(series: Series[], range: Range, step = stepOf(range)): Release[] {
+  const versions = series
+    .flatMap((one) => {
+      const at = occupied([one], range, step)?.start;
+      return at === undefined
+        ? []
+        : [{ service: labelOf(one, SERVICE) ?? '', version: labelOf(one, VERSION) ?? '', at }];
+    })
+    .sort((a, b) => b.at - a.at || b.version.localeCompare(a.version, 'en', { numeric: true }));
+  return versions.flatMap(({ service, version, at }, i) => {
+    const before = versions.slice(i + 1).find((other) => other.service === service);
+    // The first step may be too short to have spans of all running versions.
+    return before ? [{ service, version, previous: before.version, at: at > before.at + step ? at : undefined }] : [];
+  });
+}

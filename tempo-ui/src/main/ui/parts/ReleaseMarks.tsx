@@ -1,0 +1,51 @@
+import { releasesOf, type Release } from '../api/releases';
+import { visible } from '../api/values';
+import { useAnswer } from '../state/answer';
+import type { Range } from '../state/range';
+import { currentView } from '../state/url';
+import { shortened, time } from './format';
+
+const MOST = 12;
+/** Pixels for a label. */
+const LABEL = 130;
+
+/** The releases in a range. Charts are drawn without them while they load, or if they cannot be read. */
+export function useReleases(range: Range | undefined): Release[] {
+  return (
+    useAnswer(async (signal) => range && releasesOf(range, signal), [range?.start, range?.end, currentView().tenant])
+      .value ?? []
+  );
+}
+
+interface Props {
+  releases: Release[];
+  /** Maps unix milliseconds to pixels. */
+  x(millis: number): number;
+  /** The edges of the chart. */
+  area: { left: number; right: number; top: number; bottom: number };
+}
+
+/** In a chart, a line where a new version first appears. Newer ones get the room for labels. */
+export function ReleaseMarks({ releases, x, area }: Props) {
+  let free = Infinity;
+  const marks = releases.slice(0, MOST).flatMap(({ service, version, at }) => {
+    const left = x(1000 * (at ?? NaN));
+    if (at === undefined || left < area.left || left > area.right) {
+      return [];
+    }
+    const labelled = left <= free && left - LABEL > 0;
+    free = labelled ? left - LABEL : free;
+    return (
+      <g class="release">
+        <title>{visible(`${service} ${version} appears at about ${time(1000 * at)}`)}</title>
+        <line x1={left} x2={left} y1={area.top} y2={area.bottom} />
+        {labelled && (
+          <text x={left - 4} y={area.top + 8} text-anchor="end">
+            {visible(shortened(`${service} ${version}`, 20))}
+          </text>
+        )}
+      </g>
+    );
+  });
+  return <>{marks}</>;
+}

@@ -1,0 +1,205 @@
+import { useState } from 'preact/hooks';
+
+import { stepOf } from '../../api/metrics';
+import { SERVICE } from '../../api/releases';
+import { fieldNames } from '../../api/tags';
+import { visible } from '../../api/values';
+import { hue } from '../../parts/colour';
+import { amount, count, duration, failedText } from '../../parts/format';
+import { Service } from '../../parts/Parts';
+import { FAILED, narrowed } from '../../query/conditions';
+import { selecting } from '../../query/spanFilters';
+import { useAnswer } from '../../state/answer';
+import { latestOf, type Range } from '../../state/range';
+import { change, linkTo, type View } from '../../state/url';
+import { queryFor, type Group } from './groups';
+
+const COMMON: Record<string, string> = {
+  [SERVICE]: 'Service',
+  name: 'Operation',
+  kind: 'Kind',
+  status: 'Status',
+  statusMessage: 'Status message',
+};
+const NOT_FOR_GROUPS =
+  /^(event|link|instrumentation)\.|^(trace|span|event|link|instrumentation):|uration$|^nestedSet|^root/;
+const MOST = 50;
+
+/** Chooses the field of the groups, and which spans count. */
+export function GroupChoices({ view, by, of, range }: { view: View; by: string; of: string; range: Range }) {
+  const { value: names = [] } = useAnswer(() => fieldNames(view.q ?? '', range), [view.q, view.tenant]);
+  const others = names.filter((name) => !COMMON[name] && !NOT_FOR_GROUPS.test(name));
+  return (
+    <header>
+      <label>
+        <span>By</span>{' '}
+        <select value={by} onChange={(event) => change({ by: event.currentTarget.value })}>
+          {Object.entries(COMMON).map(([value, label]) => (
+            <option value={value}>{label}</option>
+          ))}
+          {!COMMON[by] && !others.includes(by) && <option value={by}>{by}</option>}
+          <optgroup label="Attributes">
+            {others.map((name) => (
+              <option value={name}>{visible(name)}</option>
+            ))}
+          </optgroup>
+        </select>
+      </label>
+      <label>
+        <span>Count</span>{' '}
+        <select value={of} onChange={(event) => change({ of: event.currentTarget.value })}>
+          <option value="requests">requests</option>
+          <option value="spans">all spans</option>
+        </select>
+      </label>
+      <p class="hint">
+        A request and its error count in each service that they pass.{' '}
+        <a href={linkTo({ ...times(view), p: 'errors', q: view.q })}>Errors</a> counts them once.
+      </p>
+    </header>
+  );
+}
+
+interface Props {
+  view: View;
+  groups: Group[];
+  by: string;
+  order: string;
+  /** The query for the spans that are counted, and the heading for their number. */
+  spans: string;
+  noun: string;
+  /** The range of the groups' steps. */
+  range: Range;
+}
+
+/** The figures of each group; a row links to its spans. */
+export function GroupTable(props: Props) {
+  const { groups, by, order, noun, range } = props;
+  const [all, setAll] = useState(false);
+  const most = groups.reduce((largest, { spans }) => Math.max(largest, spans), 1);
+  const head = (key: string, text: string, title?: string) => (
+    <th scope="col" aria-sort={order === key ? 'descending' : undefined}>
+      <button type="button" title={title} onClick={() => change({ order: key === 'count' ? undefined : key }, true)}>
+        {text}
+      </button>
+    </th>
+  );
+  return (
+    <>
+      <table>
+        <thead>
+          <tr>
+            <th scope="col">{COMMON[by] ?? visible(by)}</th>
+            {head('count', noun)}
+            {head('errors', 'Errors')}
+            {head('p50', 'p50')}
+            {head('p95', 'p95')}
+            {head('p99', 'p99')}
+            <th scope="col" class="history" aria-hidden="true">
+              p95 and errors over time
+            </th>
+            {head(
+              'change',
+              'Change',
+              `The last ${duration(1e9 * (range.end - latestOf(range).start))} against the time before`,
+            )}
+          </tr>
+        </thead>
+        <tbody>
+          {groups.slice(0, all ? undefined : MOST).map((group) => (
+            <Row key={`${group.service} ${group.name}`} {...props} group={group} most={most} />
+          ))}
+        </tbody>
+      </table>
+      {groups.length > MOST && !all && (
+        <button type="button" onClick={() => setAll(true)}>{`Show all ${groups.length.toLocaleString('en')}`}</button>
+      )}
+    </>
+  );
+}
+
+function Row({ view, by, spans, range, group, most }: Props & { group: Group; most: number }) {
+  const inside = queryFor(group, selecting(view.q ?? ''));
+  const counted = queryFor(group, spans);
+  const link = (to: View | undefined | '', title: string, text: string, look?: string) =>
+    to ? (
+      <a class={look} href={linkTo(to)} title={title}>
+        {text}
+      </a>
+    ) : (
+      <span class={look}>{text}</span>
+    );
+  const name = group.name === undefined ? <em>without</em> : visible(group.name) || <em>empty</em>;
+  const [p50, p95, p99] = group.quantiles.map((seconds) => amount(seconds, 'seconds')) as [string, string, string];
+  const failed = failedText(group.failed, group.spans);
+  return (
+    <tr
+      class={group.service === undefined ? '' : 'of-service'}
+      style={group.service === undefined ? undefined : hue(group.service)}
+    >
+      <th scope="row">
+        {by === 'name' && <Service name={group.service || 'unnamed'} />}
+        {inside ? (
+          <a
+            class={by === SERVICE ? 'service' : ''}
+            href={linkTo({ ...view, q: inside, by: undefined })}
+            title="Explore only these"
+          >
+            {name}
+          </a>
+        ) : (
+          name
+        )}
+      </th>
+      <td class="rate">
+        <i style={{ width: `${(100 * group.spans) / most}%` }} aria-hidden="true" />
+        {link(counted && { ...times(view), q: counted }, 'Show their traces', group.spans.toLocaleString('en'))}
+      </td>
+      <td>
+        {group.failed > 0 ? (
+          link(
+            counted && { ...times(view), q: narrowed(counted, FAILED) },
+            `Show traces with ${count(group.failed, 'error')}`,
+            failed,
+            'wrongs',
+          )
+        ) : (
+          <span class="none">{failed}</span>
+        )}
+      </td>
+      <td>{p50}</td>
+      <td>{p95}</td>
+      <td>{link(counted && { ...times(view), q: counted, order: 'longest' }, 'Show the longest traces', p99)}</td>
+      <td class="history" aria-hidden="true">
+        <History group={group} range={range} />
+      </td>
+      <td>{group.change && <span class={group.change.isWorse ? 'worse' : 'none'}>{group.change.text}</span>}</td>
+    </tr>
+  );
+}
+
+/** A line for p95, and a bar for the share of errors in each step. */
+function History({ group, range }: { group: Group; range: Range }) {
+  const step = stepOf(range);
+  const points = [...group.steps]
+    .filter(([, { p95 }]) => p95 > 0)
+    .map(([end, figures]) => ({ at: end / 1000 - range.start, ...figures }))
+    .sort((a, b) => a.at - b.at);
+  const highest = Math.max(...points.map(({ p95 }) => p95));
+  return (
+    <svg viewBox={`0 0 ${range.end - range.start} 100`} preserveAspectRatio="none">
+      {points
+        .filter(({ failing }) => failing > 0)
+        .map(({ at, rate, failing }) => (
+          <rect x={at - step} width={0.8 * step} y={95 - (95 * failing) / rate} height={100} />
+        ))}
+      <polyline
+        points={points.map(({ at, p95 }) => `${at - step / 2},${(100 - (94 * p95) / highest).toFixed(1)}`).join(' ')}
+      />
+    </svg>
+  );
+}
+
+function times({ since, start, end }: View): View {
+  return { since, start, end };
+}
