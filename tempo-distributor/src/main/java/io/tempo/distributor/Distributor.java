@@ -37,6 +37,7 @@ public final class Distributor {
     private final DistributorMetrics metrics;
     private final SpanDebugging debugging;
     private final ServiceSpanCounts services = new ServiceSpanCounts();
+    private final RefusedOrigins refusedOrigins = new RefusedOrigins();
     private final Warnings warnings = new Warnings(Distributor.class);
     private final Map<TenantId, RateLimiter> limiters = RecentTenants.newMap();
 
@@ -59,7 +60,11 @@ public final class Distributor {
 
     /** What this process has received, truncated and refused, by service; see {@code api.md}. */
     public JsonNode status() {
-        return services.toJson();
+        return services.toJson().set("refusedOrigins", refusedOrigins.toJson());
+    }
+
+    RefusedOrigins refusedOrigins() {
+        return refusedOrigins;
     }
 
     /** The counters of a receiver, to pass to {@link #ingest}. */

@@ -110,7 +110,8 @@ public final class Receivers implements AutoCloseable {
                 http.route(),
                 new HttpReceiver(http, distributor, budget, workers)
                         .decorate(Access.WRITE)
-                        .decorate(CrossOrigin.forSpans(http.server().cors())));
+                        .decorate(CrossOrigin.forSpans(http.server().cors()))
+                        .decorate(distributor.refusedOrigins().observer(http)));
         listen(http, builder, !http.route().startsWith("prefix:"));
     }
 

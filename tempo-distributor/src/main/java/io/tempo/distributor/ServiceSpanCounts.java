@@ -1,6 +1,5 @@
 package io.tempo.distributor;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -140,7 +139,7 @@ final class ServiceSpanCounts {
         }
     }
 
-    JsonNode toJson() {
+    ObjectNode toJson() {
         ObjectNode json = JsonNodeFactory.instance.objectNode().put("since", since.toString());
         total.writeTo(json);
         ArrayNode list = json.putArray("services");

@@ -2,6 +2,7 @@ package io.tempo.distributor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.github.luben.zstd.Zstd;
 import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.HttpMethod;
@@ -84,6 +85,8 @@ class ReceiversTest {
     private final MemoryBudget budget = new MemoryBudget(64 << 20);
     private final HttpClient client = HttpClient.newHttpClient();
     private volatile IngestionLimits limits;
+    private final Distributor distributor =
+            new Distributor(sink, t -> limits, CONFIG, new SimpleMeterRegistry());
     private Receivers receivers;
     private int httpPort;
     private int grpcPort;
@@ -100,11 +103,7 @@ class ReceiversTest {
     }
 
     private Receivers receivers(boolean multitenancy, MemoryBudget memory) throws IOException {
-        Receivers started =
-                new Receivers(
-                        new Distributor(sink, t -> limits, CONFIG, new SimpleMeterRegistry()),
-                        Gate.open(multitenancy),
-                        memory);
+        Receivers started = new Receivers(distributor, Gate.open(multitenancy), memory);
         started.start(CONFIG.receivers(), multitenancy);
         return started;
     }
@@ -257,6 +256,23 @@ class ReceiversTest {
                         .isFalse();
             }
         }
+    }
+
+    @Test
+    void theLastRefusedOriginsAreInTheStatus() {
+        for (int i = 0; i <= RefusedOrigins.MAX_ORIGINS; i++) {
+            fromPage(HttpMethod.OPTIONS, "http://localhost:" + (5000 + i));
+        }
+        fromPage(HttpMethod.OPTIONS, "http://localhost:5173");
+        fromPage(HttpMethod.POST, "http://localhost:5173");
+        fromPage(HttpMethod.POST, "http://localhost:8080");
+
+        JsonNode refused = distributor.status().path("refusedOrigins");
+        assertThat(refused).hasSize(RefusedOrigins.MAX_ORIGINS);
+        assertThat(refused.get(0).path("origin").asText()).isEqualTo("http://localhost:5173");
+        assertThat(refused.get(0).path("requests").asInt()).isEqualTo(2);
+        assertThat(refused.get(0).path("setting").asText())
+                .isEqualTo("distributor.receivers.otlp.protocols.http.cors.allowed_origins");
     }
 
     private ResponseHeaders fromPage(HttpMethod method, String origin) {
