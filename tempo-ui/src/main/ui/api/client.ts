@@ -8,13 +8,26 @@ export interface Place {
   length: number;
 }
 
-const NO_ANSWER = 'The server does not answer. Is it running, and are you still signed in?';
+const PROBLEM_PREFIX = 'urn:tempo:problem:';
+
+/** The server's problem types that the page acts on, and `no-answer` and `no-stream`, which are its own. */
+export type ProblemType =
+  'invalid-query' | 'tenant-required' | 'overloaded' | 'timeout' | 'unavailable' | 'no-answer' | 'no-stream';
+
+/** For errors without a type, such as those of a proxy. */
+const TYPES_BY_STATUS: Record<number, ProblemType> = {
+  429: 'overloaded',
+  502: 'unavailable',
+  503: 'unavailable',
+  504: 'timeout',
+};
 
 /** An error response, with the position if it is an error in a query. */
 export class ApiError extends Error {
   constructor(
     readonly status: number,
     message: string,
+    readonly type: ProblemType | undefined = TYPES_BY_STATUS[status],
     readonly place?: Place,
   ) {
     super(message);
@@ -22,12 +35,14 @@ export class ApiError extends Error {
 
   /** Whether the same request may succeed later. */
   get isTemporary(): boolean {
-    return this.message === NO_ANSWER || this.status >= 429;
+    return (
+      this.type === 'no-answer' || this.type === 'overloaded' || this.type === 'timeout' || this.type === 'unavailable'
+    );
   }
 
   /** Whether the server requires a tenant id. */
   get wantsTenant(): boolean {
-    return this.status === 401 && this.message.includes('no org id');
+    return this.type === 'tenant-required';
   }
 }
 
@@ -63,7 +78,11 @@ export async function ask(address: string, options: RequestInit = {}): Promise<R
     const count = signInCount();
     const response = await send(address, {
       ...options,
-      headers: { ...tenantHeaders(), ...(options.headers as Record<string, string> | undefined) },
+      headers: {
+        Accept: '*/*, application/problem+json',
+        ...tenantHeaders(),
+        ...(options.headers as Record<string, string> | undefined),
+      },
     });
     if (response.ok) {
       return response;
@@ -89,7 +108,7 @@ export async function send(address: string, options: RequestInit = {}): Promise<
     if (options.signal?.aborted) {
       throw failure;
     }
-    throw new ApiError(0, NO_ANSWER);
+    throw new ApiError(0, 'The server does not answer. Is it running, and are you still signed in?', 'no-answer');
   }
 }
 
@@ -97,8 +116,9 @@ export async function errorOf(response: Response): Promise<ApiError> {
   const text = (await response.text()).trim();
   const type = response.headers.get('content-type') ?? '';
   if (type.includes('problem+json')) {
-    const { detail, ...place } = JSON.parse(text) as { detail: string } & Partial<Place>;
-    return new ApiError(response.status, detail, place.line ? (place as Place) : undefined);
+    const problem = JSON.parse(text) as { type?: string; detail: string } & Partial<Place>;
+    const name = problem.type?.replace(PROBLEM_PREFIX, '') as ProblemType | undefined;
+    return new ApiError(response.status, problem.detail, name, problem.line ? (problem as Place) : undefined);
   }
   return new ApiError(
     response.status,

@@ -65,7 +65,10 @@ export async function* search(request: SearchRequest, signal: AbortSignal): Asyn
       return;
     } catch (failure) {
       // Streaming over HTTP can be disabled, and a proxy may forward only the API.
-      if (!(failure instanceof ApiError) || ![0, 403, 404, 405, 415].includes(failure.status)) {
+      if (!(
+        failure instanceof ApiError &&
+        (failure.type === 'no-stream' || failure.type === 'no-answer' || [403, 404, 405, 415].includes(failure.status))
+      )) {
         throw failure;
       }
     }

@@ -1,7 +1,15 @@
-import { ApiError, apiAddress, ask } from './client';
+import { ApiError, apiAddress, ask, type ProblemType } from './client';
 
 const HEADER_BYTES = 5;
 const TRAILERS = 0x80;
+/** By gRPC status. UNKNOWN stands for several problems, a missing tenant among them: a plain request tells which. */
+const TYPES: Record<number, ProblemType> = {
+  2: 'no-stream',
+  3: 'invalid-query',
+  4: 'timeout',
+  8: 'overloaded',
+  14: 'unavailable',
+};
 
 /**
  * Calls a streaming method with gRPC-Web and JSON, and yields each message as it arrives. A frame is a byte of flags,
@@ -15,7 +23,7 @@ export async function* stream<T>(method: string, request: object, signal: AbortS
     signal,
   });
   if (!response.headers.get('content-type')?.startsWith('application/grpc-web+json') || !response.body) {
-    throw new ApiError(415, 'no stream');
+    throw new ApiError(response.status, 'The server does not stream results.', 'no-stream');
   }
   check(response.headers);
   for await (const { flags, body } of frames(response.body)) {
@@ -92,9 +100,6 @@ function check(headers: Headers): void {
     } catch {
       // not encoded
     }
-    throw new ApiError(
-      status === 2 && text.includes('no org id') ? 401 : 400,
-      text || `The query failed (gRPC status ${status}).`,
-    );
+    throw new ApiError(0, text || `The query failed (gRPC status ${status}).`, TYPES[status]);
   }
 }

@@ -30,7 +30,7 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain }: P
   const query = view.q ?? '';
   const [draft, setDraft] = useState(query);
   useEffect(() => setDraft(query), [query]);
-  const refused = failure instanceof ApiError && failure.status === 400 && draft === query;
+  const refused = failure instanceof ApiError && failure.type === 'invalid-query' && draft === query;
   const mistake = useMistake(draft, refused);
   const [runs, setRuns] = useState(0);
   const partial = usePartial([query, view.since, view.start, view.end, view.tab, view.by, view.sel, view.tenant, runs]);

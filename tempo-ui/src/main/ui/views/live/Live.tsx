@@ -65,7 +65,7 @@ export function Live() {
           return;
         }
         setFailure(reason);
-        if (reason instanceof ApiError && reason.status >= 400 && reason.status < 429) {
+        if (reason instanceof ApiError && !reason.isTemporary) {
           return; // a retry would not help
         }
       }

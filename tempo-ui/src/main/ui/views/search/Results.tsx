@@ -1,4 +1,4 @@
-import type { TargetedKeyboardEvent } from 'preact';
+import type { JSX } from 'preact';
 
 import type { FoundTrace } from '../../api/search';
 import { textAt, textOf, visible } from '../../api/values';
@@ -105,7 +105,7 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
 }
 
 /** The arrow keys go from one result to the next. */
-function moveFocus(event: TargetedKeyboardEvent<HTMLElement>): void {
+function moveFocus(event: JSX.TargetedKeyboardEvent<HTMLElement>): void {
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
   const links = [...event.currentTarget.querySelectorAll('a')];
   const at = links.findIndex((link) => link === document.activeElement);

@@ -7,6 +7,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 
+import io.grpc.Status;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.TraceQlException;
 
@@ -17,6 +18,8 @@ import io.tempo.core.traceql.TraceQlException;
 final class ProblemDetails {
 
     private static final MediaType TYPE = MediaType.create("application", "problem+json");
+
+    private static final String TYPE_PREFIX = "urn:tempo:problem:";
 
     private ProblemDetails() {}
 
@@ -32,15 +35,31 @@ final class ProblemDetails {
      */
     static HttpResponse response(Failure failure, Throwable cause) {
         ObjectNode problem = JsonNodeFactory.instance.objectNode();
-        problem.put("status", failure.status().code());
-        if (cause instanceof TraceQlException query) {
-            describe(query, problem);
-        } else if (cause.getCause() instanceof TraceQlException query) {
+        Throwable reason = cause.getCause() instanceof TraceQlException ? cause.getCause() : cause;
+        String type = reason instanceof TraceQlException ? "invalid-query" : typeOf(failure);
+        problem.put("type", TYPE_PREFIX + type).put("status", failure.status().code());
+        if (reason instanceof TraceQlException query) {
             describe(query, problem);
         } else {
             problem.put("detail", failure.message().strip());
         }
         return HttpResponse.of(failure.status(), TYPE, problem.toString());
+    }
+
+    private static String typeOf(Failure failure) {
+        if (failure.code() == Status.Code.DEADLINE_EXCEEDED) {
+            return "timeout";
+        }
+        return switch (failure.status().code()) {
+            case 401 -> "tenant-required"; // the gate has checked the token already
+            case 403 -> "forbidden";
+            case 404 -> "not-found";
+            case 413, 422 -> "too-large";
+            case 429 -> "overloaded";
+            case 499 -> "cancelled";
+            case 500 -> failure.isInternal() ? "internal" : "unavailable";
+            default -> failure.status().isClientError() ? "invalid-parameter" : "unavailable";
+        };
     }
 
     private static void describe(TraceQlException query, ObjectNode problem) {

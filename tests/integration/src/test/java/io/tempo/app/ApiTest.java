@@ -251,6 +251,7 @@ class ApiTest {
                 .contains("application/problem+json");
         JsonNode problem = Golden.parse(response.body());
         assertThat(problem.path("status").asInt()).isEqualTo(400);
+        assertThat(problem.path("type").asText()).isEqualTo("urn:tempo:problem:invalid-query");
         assertThat(problem.path("detail").asText()).isNotEmpty().doesNotContain("line 1, col");
         assertThat(
                         List.of(
@@ -275,8 +276,9 @@ class ApiTest {
                 Golden.parse(client.get(path, "X-Scope-OrgID", "red", "Accept", asked).body());
         assertThat(problem.path("detail").asText()).startsWith("invalid limit");
         assertThat(problem.has("line")).isFalse();
+        assertThat(problem.path("type").asText()).isEqualTo("urn:tempo:problem:invalid-parameter");
         assertThat(Golden.parse(client.get("/api/search", "Accept", asked).body()).toString())
-                .isEqualTo("{\"status\":401,\"detail\":\"no org id\"}");
+                .isEqualTo("{\"type\":\"urn:tempo:problem:tenant-required\",\"status\":401,\"detail\":\"no org id\"}");
         assertThat(type("/api/search", asked)).startsWith("application/json");
     }
 
