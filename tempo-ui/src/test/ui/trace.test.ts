@@ -1,10 +1,9 @@
 import { annotationsOf } from '../../main/ui/trace/annotations';
-import { causeIn } from '../../main/ui/trace/cause';
 import { aligned } from '../../main/ui/trace/clocks';
 import { changeOf, compared } from '../../main/ui/trace/comparison';
 import { flameOf } from '../../main/ui/trace/flame';
 import { conversationOf } from '../../main/ui/trace/genAi';
-import { errorsIn, idOf, nameOf, namesInRun, placeOf, type Trace } from '../../main/ui/trace/model';
+import { idOf, nameOf, namesInRun, placeOf, type Trace } from '../../main/ui/trace/model';
 import { outlineOf, type Details } from '../../main/ui/trace/otlp';
 import { repeatsIn } from '../../main/ui/trace/repeats';
 import { foldingOf, foldingText, revealing, rowsOf, turned } from '../../main/ui/trace/rows';
@@ -148,15 +147,7 @@ test('two traces become one tree', () => {
   equal([both.trace.texts[cause!.name], cause!.by], ['b', 60]);
 });
 
-test('the cause is the deepest error, and is not folded away with its siblings', () => {
-  const trace = traceOf(
-    'a - 0 99 web 2 a !',
-    'b a 1 5 web 3 early !',
-    'c a 10 50',
-    'e c 30 5 db 3 late !',
-    'd c 20 5 db 3 deep !',
-  );
-  equal(nameOf(trace, causeIn(trace, errorsIn(trace))), 'deep');
+test('a span with errors is not folded away with its siblings', () => {
   const reads = Array.from({ length: 25 }, (_, i) => `${i + 100} a ${2 * i} 1 db 3 read`);
   equal(shown(traceOf('a - 0 99', ...reads, 'c 112 24 1 db 3 lock !')), [
     'a',

@@ -1,4 +1,5 @@
 import type { Range } from '../state/range';
+import type { Diagnosis } from './cause';
 import { ApiError, askJson } from './client';
 import { stream } from './stream';
 import type { Attribute } from './values';
@@ -12,24 +13,14 @@ export interface FoundSpan {
   attributes?: Attribute[];
 }
 
-/** The deepest failed span of a trace. */
-export interface Cause {
-  spanID: string;
-  serviceName?: string;
-  name?: string;
-  exceptionType?: string;
-  message?: string;
-}
-
-export interface FoundTrace {
+/** The diagnosis and `durationNanos` are present with the hint `details=true`. */
+export interface FoundTrace extends Diagnosis {
   traceID: string;
   rootServiceName?: string;
   rootTraceName?: string;
   startTimeUnixNano: string;
   durationMs?: number;
-  /** This and the cause are present with the hint `details=true`. */
   durationNanos?: string;
-  cause?: Cause;
   /** Several if the query has groups; the attributes hold each group's key and aggregates. */
   spanSets?: { spans?: FoundSpan[]; matched?: number; attributes?: Attribute[] }[];
   serviceStats?: Record<string, { spanCount?: number; errorCount?: number }>;

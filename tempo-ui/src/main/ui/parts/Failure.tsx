@@ -1,16 +1,21 @@
-import type { Cause } from '../api/search';
+import type { ErrorOrigin } from '../api/cause';
 import { visible } from '../api/values';
 import { Service } from './Parts';
 
 /** One line about a failed span: where it failed, and with which exception and message. */
-export function Failure({ cause: { serviceName, name, exceptionType, message } }: { cause: Cause }) {
+export function Failure({ origin, handled = false }: { origin: ErrorOrigin; handled?: boolean }) {
+  const { serviceName, name, exceptionType, message, peer } = origin;
   return (
     <>
-      <span class="cross" role="img" aria-label="Cause">
-        ✕
-      </span>
+      {handled ? (
+        <span class="hint">Handled</span>
+      ) : (
+        <span class="cross" role="img" aria-label="Cause">
+          ✕
+        </span>
+      )}
       <Service name={serviceName || 'unnamed'} />
-      <span class="where">{visible(name ?? '')}</span>
+      <span class="where">{visible(withPeer(name ?? '', peer, message))}</span>
       <span class="why" title={visible([exceptionType, message].filter(Boolean).join(': '))}>
         {exceptionType && <strong>{`${visible(simpleName(exceptionType))} `}</strong>}
         {visible(message ?? (exceptionType ? '' : 'failed without a message'))}
@@ -22,4 +27,9 @@ export function Failure({ cause: { serviceName, name, exceptionType, message } }
 /** The name of an exception's type without its package. */
 export function simpleName(type: string): string {
   return /^[\w$]+(\.[\w$]+)+$/.test(type) ? type.slice(type.lastIndexOf('.') + 1) : type;
+}
+
+/** The name of an operation with the host that it called, unless the message names that. */
+export function withPeer(name: string, peer = '', message = ''): string {
+  return message.includes(peer) ? name : `${name} → ${peer}`;
 }

@@ -10,6 +10,11 @@ export interface Condition {
 
 export const FAILED: Condition = { field: 'status', operator: '=', value: 'error' };
 
+export const ROOT: Condition = { field: 'nestedSetParent', operator: '<', value: '0' };
+
+/** Selects the roots of the requests that failed. */
+export const FAILED_REQUESTS = queryOf([FAILED, ROOT]);
+
 const SAME: Record<string, string> = {
   'span:name': 'name',
   'span:status': 'status',
@@ -75,10 +80,11 @@ export function filterOf(query: string): Condition[] | undefined {
 /** Whether a query is about whole traces, rather than specific spans in them. */
 export function wantsTraces(query: string): boolean {
   const { spans, columns } = stagesOf(query);
-  return (
-    columns.length === 0 &&
-    (conditionsOf(spans)?.every(({ field }) => /^(trace:|traceDuration$|root)/.test(field)) ?? false)
-  );
+  const conditions = conditionsOf(spans);
+  const ofRoots = conditions?.some((one) => conditionText(one) === conditionText(ROOT));
+  const isOfTrace = ({ field }: Condition) =>
+    /^(trace:|traceDuration$|root)/.test(field) || (ofRoots && [ROOT.field, FAILED.field].includes(field));
+  return columns.length === 0 && (conditions?.every(isOfTrace) ?? false);
 }
 
 /** Narrows a query with additional conditions. */

@@ -6,6 +6,7 @@ import { flameOf, type Frame } from './flame';
 import { halves, idOf, type Trace } from './model';
 import {
   detailsIn,
+  oneTraceOf,
   outlineOf,
   resourceSpansIn,
   traceIdsIn,
@@ -31,6 +32,8 @@ const UTF8 = new TextDecoder();
 export class Analysis {
   private trace!: Trace;
   private texts: string[] = [];
+  /** Only for a file. */
+  private spansOfFile: OtlpTrace | undefined;
   private readonly details = new Map<string, Details>();
 
   /** Loads the outline of a trace, as the server sends it in protobuf. */
@@ -58,10 +61,16 @@ export class Analysis {
     if (ids.length === 0) {
       throw new Error(message || 'it has no spans');
     }
+    this.spansOfFile = oneTraceOf(whole, id || ids[0]!);
     return {
       trace: this.begin({ ...outlineOf(whole, id || ids[0]!), message: message && `In this file, ${message}.` }),
       ids,
     };
+  }
+
+  /** The trace that was loaded from a file, in OTLP/JSON. */
+  otlp(): string {
+    return JSON.stringify(this.spansOfFile);
   }
 
   /** The trace corrected for clock skew, and how far spans were shifted. */

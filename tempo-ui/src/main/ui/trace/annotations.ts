@@ -1,5 +1,4 @@
 import { textAt } from '../api/values';
-import { failureIn } from './cause';
 import { usageOf } from './genAi';
 import { ERROR, nameOf, type Trace } from './model';
 import type { Details } from './otlp';
@@ -44,10 +43,10 @@ export function annotationsOf(trace: Trace, detailsOf: (place: number) => Detail
     if (!details) {
       continue;
     }
-    const { exceptionType = '', message = exceptionType } = trace.status[place] === ERROR ? failureIn(details) : {};
+    const failure = trace.status[place] === ERROR ? oneLine(messageOf(details)) : '';
     const about = oneLine(aboutOf(details, nameOf(trace, place)));
     const events = details.events.slice(0, MOST_EVENTS).map(({ name, after }) => ({ name, after }));
-    spans[place] = { about, failure: /^HTTP \d+$/.test(message) ? '' : oneLine(message), events };
+    spans[place] = { about, failure, events };
     const { model, input, output } = usageOf(details.attributes);
     const operation = textAt(details.attributes, 'gen_ai.operation.name');
     genAi.tools += Number(operation === 'execute_tool');
@@ -66,6 +65,18 @@ export function annotationsOf(trace: Trace, detailsOf: (place: number) => Detail
     }
   }
   return { spans, genAi };
+}
+
+function messageOf({ message, attributes, events }: Details): string {
+  const ofEvents = events.flatMap((event) => event.attributes);
+  const texts = [
+    textAt(ofEvents, 'exception.message'),
+    message,
+    textAt(ofEvents, 'exception.type'),
+    textAt(attributes, 'error.type'),
+  ];
+  // A status code is shown with the address.
+  return texts.find((text) => text?.trim() && !/^\d{3}$/.test(text)) ?? '';
 }
 
 function aboutOf({ attributes }: Details, name: string): string {

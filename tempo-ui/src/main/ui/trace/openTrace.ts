@@ -1,3 +1,4 @@
+import { diagnosisOf, diagnosisOfSpans, type Diagnosis } from '../api/cause';
 import { ApiError, askBytes, askJson, askProtobuf } from '../api/client';
 import { forServer } from '../api/words';
 import type { EventOfSpan } from './analysis';
@@ -6,7 +7,7 @@ import type { Annotations } from './annotations';
 import type { Move } from './clocks';
 import { otlpOf } from './file';
 import { attributesOfLarge, groupsOfLarge, secondsOf } from './largeTrace';
-import { idOf, type Trace } from './model';
+import { ERROR, idOf, type Trace } from './model';
 import { detailsIn, type Details, type OtlpTrace } from './otlp';
 import { askOutline, bodyOf } from './request';
 import { BY, type Group } from './statistics';
@@ -67,6 +68,14 @@ export class OpenTrace {
     const open = new OpenTrace(this.id, trace, this.analyst, this.inFile, moves);
     open.whole = this.whole;
     return open;
+  }
+
+  /** Why the request failed, and which other errors it had. */
+  async diagnosis(signal: AbortSignal): Promise<Diagnosis> {
+    if (!this.trace.status.includes(ERROR)) {
+      return {};
+    }
+    return this.isFile ? diagnosisOfSpans(await this.analyst.otlp(), signal) : diagnosisOf(this.id, signal);
   }
 
   /** Whether the browser can hold the values of all spans. */

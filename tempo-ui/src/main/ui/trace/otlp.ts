@@ -121,6 +121,15 @@ export function traceIdsIn(traces: OtlpTrace): string[] {
   return [...new Set(spansIn(traces).map(({ span }) => idIn(span.traceId)))];
 }
 
+/** Leaves out the spans of other traces. */
+export function oneTraceOf(traces: OtlpTrace, id: string): OtlpTrace {
+  const resourceSpans = resourceSpansIn(traces).flatMap(({ resource, scopeSpans = [] }) => {
+    const spans = scopeSpans.flatMap((scope) => scope.spans ?? []).filter((span) => idIn(span.traceId) === id);
+    return spans.length > 0 ? { resource, scopeSpans: [{ spans }] } : [];
+  });
+  return { resourceSpans };
+}
+
 /** The outline of one of several traces. */
 export function outlineOf(traces: OtlpTrace, id: string): Outline {
   const wanted = spansIn(traces)

@@ -1,14 +1,14 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 
+import type { Diagnosis } from '../../api/cause';
 import { visible } from '../../api/values';
-import { count, duration, signed, time } from '../../parts/format';
+import { count, duration, shortened, signed, time } from '../../parts/format';
 import { Problem, Service } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { change, linkTo, useView } from '../../state/url';
-import { causeIn } from '../../trace/cause';
 import { changeOf, type Change, type Comparison } from '../../trace/comparison';
-import { after, errorsIn, idOf, nameOf, placeOf, serviceOf, type Trace } from '../../trace/model';
+import { after, idOf, nameOf, placeOf, serviceOf, type Trace } from '../../trace/model';
 import { OpenTrace } from '../../trace/openTrace';
 import { foldingOf, foldingText, revealing, rowsOf, turned } from '../../trace/rows';
 import { typicalFor, type Typical } from '../../trace/typical';
@@ -170,10 +170,14 @@ function Differences({ first, second, both }: { first: OpenTrace; second: OpenTr
     [trace, folding, only, changed, selected],
   );
   const select = (place: number) => change({ span: place < 0 ? undefined : idOf(trace, place) }, true);
-  const outcome = useMemo(() => outcomeOf(first.trace, second.trace), [both]);
+  const { value: outcome, failure } = useAnswer(
+    async (signal) => outcomeOf(...(await Promise.all([first.diagnosis(signal), second.diagnosis(signal)]))),
+    [both],
+  );
   const fields = view.tab === 'fields';
   return (
     <>
+      {failure !== undefined && <Problem failure={failure} />}
       <p class="verdict">
         <b>{outcome}</b>
         {verdictOn(both, requestTime(first.trace), requestTime(second.trace))}
@@ -244,16 +248,23 @@ function requestTime(trace: Trace): number {
   return after(trace, 0) === trace.count ? trace.length[0]! : trace.duration;
 }
 
-/** Says that only one of the traces failed, and where; empty if both or neither did. */
-function outcomeOf(first: Trace, second: Trace): string {
-  const [before, after] = [causeIn(first, errorsIn(first)), causeIn(second, errorsIn(second))];
-  const where = (trace: Trace, place: number) => visible(`${serviceOf(trace, place)} ${nameOf(trace, place)}`);
-  if (before < 0 === after < 0) {
-    return '';
+/** Says which of the requests failed, and why; empty if neither did. Handled errors are no failures. */
+function outcomeOf({ cause: before }: Diagnosis, { cause: after }: Diagnosis): string {
+  const [first, second] = [before, after].map(
+    (cause) =>
+      cause &&
+      visible(
+        `${cause.serviceName ?? 'unnamed'} ${cause.name ?? ''} (${shortened(cause.message ?? cause.exceptionType ?? 'no message', 120)})`,
+      ),
+  );
+  if (first && second) {
+    return first === second ? `Both failed in ${first}. ` : `The first failed in ${first}, the second in ${second}. `;
   }
-  return after >= 0
-    ? `The second failed in ${where(second, after)}; the first did not. `
-    : `The first failed in ${where(first, before)}; the second did not. `;
+  return second
+    ? `The second failed in ${second}; the first did not. `
+    : first
+      ? `The first failed in ${first}; the second did not. `
+      : '';
 }
 
 /**

@@ -4,7 +4,6 @@ import { textAt } from '../../api/values';
 import { conditionText, FAILED, queryOf, type Condition } from '../../query/conditions';
 import { hasPipe, inTracesOf } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
-import { FAILURE_FIELDS, failureOf } from '../../trace/cause';
 
 /** Errors that began in one operation with one type of exception. */
 export interface ErrorGroup {
@@ -72,7 +71,10 @@ export async function examplesOf(
   const part = occupied([series], range)!;
   const firstStep = { start: part.start, end: Math.min(part.end, part.start + stepOf(range)) };
   const [traces, seconds] = await Promise.all([
-    tracesOf({ query: `${query} | select(${FAILURE_FIELDS.join(', ')})`, range: part, limit: EXAMPLES }, signal),
+    tracesOf(
+      { query: `${query} | select(event.exception.message, statusMessage)`, range: part, limit: EXAMPLES },
+      signal,
+    ),
     seriesOf(`${query} | count_over_time() with (exemplars=false)`, firstStep, signal, 1),
   ]);
   const examples = traces.flatMap(({ traceID, spanSets }) =>
@@ -80,7 +82,7 @@ export async function examplesOf(
       traceId: traceID,
       spanId: spanID,
       start: Number(BigInt(startTimeUnixNano) / 1_000_000n),
-      message: failureOf((key) => textAt(attributes, key)).message ?? '',
+      message: textAt(attributes, 'exception.message') ?? textAt(attributes, 'statusMessage') ?? '',
     })),
   );
   const first = occupied(seconds.series ?? [], firstStep, 1);

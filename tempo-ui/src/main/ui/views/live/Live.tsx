@@ -7,7 +7,7 @@ import { count } from '../../parts/format';
 import { QueryBar } from '../../query/QueryBar';
 import { rangeOf } from '../../state/range';
 import { useView } from '../../state/url';
-import { Results, hasErrors, newestFirst } from '../search/Results';
+import { Results, hasFailed, newestFirst } from '../search/Results';
 import { withKnown } from '../search/useSearch';
 
 const EVERY_MILLIS = 2000;
@@ -124,7 +124,7 @@ function merged(old: Arrived, traces: FoundTrace[], first: boolean, paused: bool
   const known = new Set([...old.shown, ...old.waiting].map(({ traceID }) => traceID));
   const fresh = traces.filter(({ traceID }) => !known.has(traceID));
   const renewed = (trace: FoundTrace) => latest.get(trace.traceID) ?? trace;
-  const failed = fresh.filter(hasErrors).length;
+  const failed = fresh.filter(hasFailed).length;
   const [shown, waiting] = [old.shown.map(renewed), old.waiting.map(renewed)];
   return {
     shown: paused ? shown : [...fresh, ...shown].slice(0, KEPT),

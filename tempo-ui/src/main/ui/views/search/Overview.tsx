@@ -1,7 +1,7 @@
 import type { FoundTrace } from '../../api/search';
 import { measurable } from '../../api/server';
-import { FAILED, narrowed, wantsTraces } from '../../query/conditions';
-import { alsoWith, inTracesOf, ONE_PER_TRACE, selecting } from '../../query/spanFilters';
+import { FAILED, narrowed, ROOT, wantsTraces } from '../../query/conditions';
+import { alsoWith, ONE_PER_TRACE, selecting } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
@@ -14,13 +14,13 @@ const TRACE_DURATION = 'trace:duration';
 
 /**
  * The unit that a search counts: traces, unless its query asks for specific spans. The queries select one span for
- * each, and for each failed one.
+ * each, and for each failed one. A trace has failed if its root has.
  */
 export function countedBy(query: string): { noun: 'trace' | 'span'; all: string; failed: string } {
   const spans = selecting(query);
   const failed = narrowed(spans, FAILED);
   return wantsTraces(spans)
-    ? { noun: 'trace', all: alsoWith(spans, ONE_PER_TRACE), failed: inTracesOf(failed, ONE_PER_TRACE) }
+    ? { noun: 'trace', all: alsoWith(spans, ONE_PER_TRACE), failed: narrowed(failed, ROOT) }
     : { noun: 'span', all: spans, failed };
 }
 

@@ -5,7 +5,7 @@ import { textAt, textOf, visible } from '../../api/values';
 import { Failure } from '../../parts/Failure';
 import { count, duration, shortened, time } from '../../parts/format';
 import { Service } from '../../parts/Parts';
-import { conditionText, FAILED, filterOf, wantsTraces } from '../../query/conditions';
+import { FAILED, FAILED_REQUESTS, filterOf, queryOf, wantsTraces } from '../../query/conditions';
 import { stagesOf } from '../../query/stages';
 import { linkTo, type View } from '../../state/url';
 import { ColumnNames, keyOf } from './Columns';
@@ -25,6 +25,11 @@ export function nanosOf(trace: FoundTrace): number {
   return Number(trace.durationNanos ?? 1e6 * (trace.durationMs ?? 0));
 }
 
+/** Whether the request failed, rather than handled its errors. */
+export function hasFailed(trace: FoundTrace): boolean {
+  return trace.cause !== undefined;
+}
+
 export function hasErrors(trace: FoundTrace): boolean {
   return Object.values(trace.serviceStats ?? {}).some(({ errorCount }) => errorCount);
 }
@@ -34,7 +39,10 @@ export function hasErrors(trace: FoundTrace): boolean {
  * marks them anyway.
  */
 function onlyFailed(query: string): boolean {
-  return stagesOf(query).columns.length === 0 && filterOf(query)?.map(conditionText).join() === conditionText(FAILED);
+  return (
+    stagesOf(query).columns.length === 0 &&
+    [queryOf([FAILED]), FAILED_REQUESTS].includes(queryOf(filterOf(query) ?? []))
+  );
 }
 
 /** A link to a trace that highlights the search's matches in it. */
@@ -93,7 +101,7 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
             <Row trace={trace} longest={longest} view={view} />
             {trace.cause && (
               <a class="cause" href={traceLink(trace, view, trace.cause.spanID)}>
-                <Failure cause={trace.cause} />
+                <Failure origin={trace.cause} />
               </a>
             )}
             {!wantsTraces(query) && !(trace.cause && onlyFailed(query)) && <Matches trace={trace} view={view} />}
@@ -130,7 +138,20 @@ function Row({ trace, longest, view }: { trace: FoundTrace; longest: number; vie
       <span class="what">
         <Service name={first || 'unnamed'} />{' '}
         {rootless ? <em>the root span has not arrived</em> : <b>{visible(trace.rootTraceName ?? '')}</b>}
-        {errors > 0 && <span class="badge">{count(errors, 'error')}</span>}
+        {hasFailed(trace) ? (
+          <span class="badge">{trace.rootStatusCode ? `failed · ${trace.rootStatusCode}` : 'failed'}</span>
+        ) : (
+          trace.rootStatusCode && (
+            <span class="hint" title="HTTP status">
+              {trace.rootStatusCode}
+            </span>
+          )
+        )}
+        {!hasFailed(trace) && errors > 0 && (
+          <span class="badge handled" title={visible(trace.otherErrors?.[0]?.message ?? '')}>
+            {count(trace.otherErrorCount ?? errors, 'handled error')}
+          </span>
+        )}
       </span>
       <span class="long">
         <i style={{ width: `${Math.max(1, (100 * nanosOf(trace)) / longest)}%` }} />

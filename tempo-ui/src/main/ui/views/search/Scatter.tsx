@@ -4,7 +4,7 @@ import { duration } from '../../parts/format';
 import type { View } from '../../state/url';
 import { rowsFor } from './density';
 import { DurationChart } from './DurationChart';
-import { hasErrors, nanosOf, startMillis, traceLink } from './Results';
+import { hasFailed, nanosOf, startMillis, traceLink } from './Results';
 import { SelectionMenu, type Chosen } from './SelectionMenu';
 
 const COLUMNS = 60;
@@ -18,7 +18,7 @@ export function Scatter({ traces, view, ...chosen }: { traces: FoundTrace[]; vie
     trace,
     at: startMillis(trace),
     nanos: Math.max(1000, nanosOf(trace)),
-    failed: hasErrors(trace),
+    failed: hasFailed(trace),
   }));
   const starts = dots.map(({ at }) => at);
   // The traces may come from a small part of the searched range.

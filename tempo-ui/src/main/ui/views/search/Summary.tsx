@@ -2,14 +2,14 @@ import { countOf } from '../../api/metrics';
 import type { FoundTrace } from '../../api/search';
 import { measurable } from '../../api/server';
 import { amount, count } from '../../parts/format';
-import { FAILED, narrowed } from '../../query/conditions';
-import { hasPipe, inTracesOf, ONE_PER_TRACE } from '../../query/spanFilters';
+import { FAILED, narrowed, ROOT } from '../../query/conditions';
+import { hasPipe, inTracesOf, ONE_PER_TRACE, selecting } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { linkTo, type View } from '../../state/url';
 import { countedBy } from './Overview';
-import { hasErrors } from './Results';
+import { hasErrors, hasFailed } from './Results';
 
 /** From this number of matches on, the server may count a sample. */
 const SAMPLED = 200_000;
@@ -33,17 +33,19 @@ export function Summary({
   const query = view.q ?? '';
   const { noun, all, failed: failing } = countedBy(query);
   const ofSpans = noun === 'span';
+  const onlyFailed = narrowed(query, FAILED) === query;
   const { value, running } = useAnswer(
     async (signal) => {
       const covered = await measurable(range);
       const ask = (spans: string, wanted: boolean) =>
         wanted && !measures(query) ? countOf(spans, covered.range, signal, 'with (sample=true)') : 0;
-      const [traces, spans, failed] = await Promise.all([
+      const [traces, spans, failed, withErrors] = await Promise.all([
         ask(ofSpans ? inTracesOf(all, ONE_PER_TRACE) : all, more && !hasPipe(all)),
         ask(all, more && ofSpans),
-        ask(failing, (more || ofSpans) && failing !== all),
+        ask(failing, (more || ofSpans) && !onlyFailed),
+        ask(inTracesOf(narrowed(selecting(query), FAILED), ONE_PER_TRACE), more && !ofSpans && !onlyFailed),
       ]);
-      return { traces, spans, failed, only: covered.only };
+      return { traces, spans, failed, withErrors, only: covered.only };
     },
     [all, more, range, view.tenant],
   );
@@ -51,7 +53,8 @@ export function Summary({
   const spans = more
     ? (counted?.spans ?? 0)
     : traces.flatMap(({ spanSets }) => spanSets ?? []).reduce((sum, { matched = 0 }) => sum + matched, 0);
-  const failed = more || ofSpans ? (counted?.failed ?? 0) : traces.filter(hasErrors).length;
+  const failed = more || ofSpans ? (counted?.failed ?? 0) : traces.filter(hasFailed).length;
+  const withErrors = more || ofSpans ? (counted?.withErrors ?? 0) : traces.filter(hasErrors).length;
   return (
     <p role="status">
       <b>{count(traces.length, 'trace')}</b>
@@ -61,9 +64,21 @@ export function Summary({
       {failed > 0 && (
         <>
           {' · '}
-          <a class="wrongs" href={linkTo({ ...view, q: narrowed(query, FAILED) })}>
-            {`${figure(failed)} ${ofSpans ? 'failed' : failed === 1 ? 'has errors' : 'have errors'}`}
+          <a
+            class="wrongs"
+            href={linkTo({ ...view, q: ofSpans ? narrowed(query, FAILED) : narrowed(query, FAILED, ROOT) })}
+          >
+            {`${figure(failed)} failed`}
           </a>
+        </>
+      )}
+      {withErrors > failed && (
+        <>
+          {' · '}
+          <a
+            href={linkTo({ ...view, q: narrowed(query, FAILED) })}
+            title="Including those that handled them"
+          >{`${figure(withErrors)} ${withErrors === 1 ? 'has' : 'have'} errors`}</a>
         </>
       )}
       {counted?.only && (more || (ofSpans && failed > 0)) && ` (counted in the last ${counted.only})`}

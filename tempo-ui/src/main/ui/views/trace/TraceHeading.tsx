@@ -13,6 +13,8 @@ import { returnToResults } from '../search/lastResults';
 interface Props {
   open: OpenTrace;
   errors: number;
+  /** Whether the request succeeded despite them. */
+  handled: boolean;
   /** How many spans have arrived since the trace was opened. */
   added: number;
   genAi: ModelCalls | undefined;
@@ -20,7 +22,7 @@ interface Props {
 }
 
 /** The summary of a trace, and the actions on the whole trace. */
-export function TraceHeading({ open, errors, added, genAi, onError }: Props) {
+export function TraceHeading({ open, errors, handled, added, genAi, onError }: Props) {
   const view = useView();
   const { trace } = open;
   const first = firstReceived(trace);
@@ -47,8 +49,13 @@ export function TraceHeading({ open, errors, added, genAi, onError }: Props) {
         <span>{count(trace.count - trace.absent, 'span')}</span>
         <span>{count(services, 'service')}</span>
         {errors > 0 && (
-          <button type="button" class="badge" title="Go to the cause, then to the next error (e)" onClick={onError}>
-            {count(errors, 'error')}
+          <button
+            type="button"
+            class={handled ? 'badge handled' : 'badge'}
+            title="Go to the cause, then to the next error (e)"
+            onClick={onError}
+          >
+            {count(errors, handled ? 'handled error' : 'error')}
           </button>
         )}
         {genAi && genAi.calls + genAi.tools > 0 && (

@@ -2,18 +2,17 @@ import { useEffect, useMemo, useRef } from 'preact/hooks';
 
 import { ApiError } from '../../api/client';
 import { visible } from '../../api/values';
-import { Failure } from '../../parts/Failure';
 import { count, signed } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { currentSettings } from '../../state/settings';
 import { change, currentView, linkTo, useView } from '../../state/url';
-import { causeIn, failureIn } from '../../trace/cause';
 import { receivedIn, useCompleted } from '../../trace/completing';
 import { openedFile } from '../../trace/file';
 import { ABSENT, errorsIn, idOf, nameOf, placeOf, serviceOf } from '../../trace/model';
 import { OpenTrace } from '../../trace/openTrace';
 import { foldingOf, foldingText, revealing, rowsOf, turned, type Folding } from '../../trace/rows';
+import { CauseBanner } from './CauseBanner';
 import { DetailsOfSpan } from './Details';
 import { Events } from './Events';
 import { FindInTrace, useFound } from './FindInTrace';
@@ -88,7 +87,8 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
   );
   const window = useMemo(() => windowOf(view.zoom, trace.duration), [trace, view.zoom]);
   const errors = useMemo(() => errorsIn(trace), [trace]);
-  const cause = useMemo(() => causeIn(trace, errors), [trace]);
+  const { value: diagnosis = {}, failure: undiagnosed } = useAnswer((signal) => open.diagnosis(signal), [open]);
+  const origin = diagnosis.cause ?? diagnosis.otherErrors?.[0];
   // The rows do not wait for the annotations, and render without them if they cannot be read.
   const { value: annotated } = useAnswer(async () => ({ trace, annotations: await open.annotations() }), [open]);
   const annotations = annotated?.trace === trace ? annotated.annotations : undefined;
@@ -105,7 +105,9 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
     }
   };
   const toError = () =>
-    errors.includes(placeOf(trace, currentView().span)) ? step(errors, true) : cause >= 0 && select(cause);
+    origin && !errors.includes(placeOf(trace, currentView().span))
+      ? select(placeOf(trace, origin.spanID))
+      : step(errors, true);
   const turn = (row: number) => {
     const hides = row >= 0 && selected > row && selected <= row + trace.below[row]!;
     change({ fold: foldingText(trace, turned(folding, row)), ...(hides && { span: undefined }) }, true);
@@ -136,8 +138,18 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
   const path = view.path !== 'no';
   return (
     <>
-      <TraceHeading open={open} errors={errors.length} added={added} genAi={annotations?.genAi} onError={toError} />
-      {cause >= 0 && <CauseOfTrace key={idOf(trace, cause)} open={open} place={cause} onClick={() => select(cause)} />}
+      <TraceHeading
+        open={open}
+        errors={errors.length}
+        handled={origin !== undefined && !diagnosis.cause}
+        added={added}
+        genAi={annotations?.genAi}
+        onError={toError}
+      />
+      <CauseBanner diagnosis={diagnosis} onSelect={(id) => select(placeOf(trace, id))} />
+      {undiagnosed instanceof Error && (
+        <p class="note">{`The cause of the errors is not known: ${visible(undiagnosed.message)}`}</p>
+      )}
       <Repeats open={open} />
       {notesOn(open).map((text) => (
         <p class="note">{text}</p>
@@ -191,25 +203,6 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
         </div>
       )}
     </>
-  );
-}
-
-/** The deepest failed span with its message. */
-function CauseOfTrace({ open, place, onClick }: { open: OpenTrace; place: number; onClick(): void }) {
-  const { trace } = open;
-  const { value: details } = useAnswer((signal) => open.details(place, signal), [open, place]);
-  return (
-    <button type="button" class="cause" onClick={onClick}>
-      <Failure
-        cause={{
-          spanID: idOf(trace, place),
-          serviceName: serviceOf(trace, place),
-          name: nameOf(trace, place),
-          ...(details ? failureIn(details) : { message: '' }),
-        }}
-      />
-      <kbd title="The key that goes there">e</kbd>
-    </button>
   );
 }
 

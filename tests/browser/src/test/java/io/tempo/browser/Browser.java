@@ -38,9 +38,9 @@ final class Browser implements AutoCloseable {
     /**
      * Only a page that hangs reaches this timeout. axe-core needs more than half a minute when it
      * shares one processor with the tests of other modules. Selenium itself gives up after three
-     * minutes.
+     * minutes. {@code -Dbrowser.seconds} shortens it while a test is being written.
      */
-    private static final Duration HANGS = Duration.ofSeconds(150);
+    private static final Duration HANGS = Duration.ofSeconds(Long.getLong("browser.seconds", 150));
 
     private static final Pattern REQUEST =
             Pattern.compile(

@@ -45,9 +45,10 @@ class JourneyTest {
         browser.open(tempo.address("/"));
         String cause = "HttpTimeoutException the bank did not answer within 300 ms";
         browser.see(".found .cause", cause);
-        browser.click(".summary a", "have errors");
-        browser.see("#query", "{ status = error }");
-        browser.see(".summary", "spans match");
+        browser.click(".summary a", "failed");
+        browser.see("#query", "{ status = error && nestedSetParent < 0 }");
+ browser.see(".summary", "3 traces");
+ browser.see(".found .badge", "failed · 502");
         browser.click(".found b", "POST /checkout");
         browser.see("main > .cause", cause);
         browser.see(".row.failed", "the bank did not answer");
@@ -192,7 +193,21 @@ class JourneyTest {
     }
 
     @Test
-    void theStatusShowsTheInstances(Browser browser, @TempDir Path others) throws Exception {
+ void theStatusNamesAPageWhoseSpansWereRefused(Browser browser) {
+ 
+ browser.open(tempo.address("/ready"));
+ browser.measure("""
+                fetch('%s', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{}' })
+                  .catch(() => {}).then(() => arguments[0]([]))
+                """.formatted(tempo.receiver()));
+ browser.checkLogs("CORS policy", "Failed to load");
+ browser.open(tempo.address("/ui/?p=status"));
+ browser.see(".arrivals .problem", "1 request from pages of " + tempo.address(""));
+ browser.see(".arrivals .problem", "otlp.protocols.http.cors.allowed_origins");
+ }
+
+ @Test
+ void theStatusShowsTheInstances(Browser browser, @TempDir Path others) throws Exception {
         try (RunningTempo peer = new RunningTempo(others, "peers: {enabled: true}");
                 var _ = browser.visit(peer.address("/"))) {
             browser.click("nav a", "Status");

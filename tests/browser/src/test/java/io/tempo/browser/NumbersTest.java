@@ -82,18 +82,19 @@ class NumbersTest {
     }
 
     @Test
-    void searchCountsTracesWithAnyFailedSpan(Browser browser) {
+    void searchCountsFailedRequestsApartFromHandledErrors(Browser browser) {
         long all = sent.traces(span -> true);
-        long failed = sent.traces(Sent::failed);
+        long withErrors = sent.traces(Sent::failed);
+ long failed = sent.traces(s -> s.failed() && s.span().getParentSpanId().isEmpty());
         browser.open(tempo.address("/ui/?limit=10"));
-        browser.see(".summary", text("the newest of %,d · %,d have errors", all, failed));
+        browser.see(".summary", text("the newest of %,d · %,d failed · %,d have errors", all, failed, withErrors));
         browser.see(".heat", "");
         browser.type(".durations .plot", Keys.chord(Keys.CONTROL, "a"));
         browser.see(".selected", text("%,d traces, %,d failed", all, failed));
         browser.click(".summary a", "have errors");
         browser.see(
                 ".summary",
-                text("of %,d · %,d spans match", failed, sent.where(Sent::failed).size()));
+                text("of %,d · %,d spans match", withErrors, sent.where(Sent::failed).size()));
     }
 
     @Test
@@ -163,12 +164,18 @@ class NumbersTest {
         Predicate<Sent> outside =
                 s ->
                         to.equals(s.value("db.system.name") + " " + s.value("db.namespace"))
-                                || (to.contains(".") && to.equals(s.value("server.address")));
+                                || (to.contains(".") && to.equals(hostOf(s)));
+
         return sent.where(between.or(outside.and(s -> s.service().equals(from))));
     }
 
-    @Test
-    void errorsAreCountedWhereTheyBegan(Browser browser) {
+    private static String hostOf(Sent call) {
+ String port = call.value("server.port");
+ return call.value("server.address") + (port.isEmpty() ? "" : ":" + port);
+ }
+
+ @Test
+ void errorsAreCountedWhereTheyBegan(Browser browser) {
         Map<String, String> spanNames =
                 Map.of(
                         "SQLIntegrityConstraintViolationException", "INSERT order_lines",

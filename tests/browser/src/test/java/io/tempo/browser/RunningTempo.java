@@ -43,14 +43,15 @@ final class RunningTempo implements AutoCloseable {
         return "http://localhost:" + process.httpPort() + path;
     }
 
-    void send(ExportTraceServiceRequest spans, String... headers)
+    String receiver() {
+ return "http://localhost:" + process.otlpHttpPort() + "/v1/traces";
+ }
+
+ void send(ExportTraceServiceRequest spans, String... headers)
             throws IOException, InterruptedException {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(
-                                URI.create(
-                                        "http://localhost:"
-                                                + process.otlpHttpPort()
-                                                + "/v1/traces"))
+                                URI.create(receiver()))
                         .header("Content-Type", "application/x-protobuf")
                         .POST(HttpRequest.BodyPublishers.ofByteArray(spans.toByteArray()));
         if (headers.length > 0) {

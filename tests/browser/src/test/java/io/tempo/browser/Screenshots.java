@@ -31,7 +31,7 @@ class Screenshots {
             browser.size(1280, 760);
             browser.theme("light");
             browser.open(tempo.address("/"));
-            browser.see(".summary", "have errors");
+            browser.see(".summary", "failed");
             browser.see(".heat", "");
             save(browser, "search.png");
             browser.click("nav a", "Errors");

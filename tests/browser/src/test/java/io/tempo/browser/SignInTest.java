@@ -33,10 +33,10 @@ class SignInTest {
 
     @TempDir private Path folder;
 
-    /** The browser logs every 401 as an error. */
+    /** The browser logs every refusal as an error. */
     @AfterEach
     void forgetRefusals(Browser browser) {
-        browser.checkLogs("status of 401");
+        browser.checkLogs("status of 401", "status/services - Failed to load");
     }
 
     private static void await(Callable<Boolean> condition) {
@@ -82,8 +82,14 @@ class SignInTest {
             browser.click("select.tenant option", "shop");
             browser.see(".found", "web");
 
-            browser.reload();
-            browser.see(".found", "web");
+            browser.click("nav a", "Status");
+ browser.see("h1", "Ready");
+ browser.see(".state", "are shown to tokens with the role admin");
+ assertThat(browser.count(".problem, .config")).isZero();
+ browser.click("nav a", "Search");
+
+ browser.reload();
+ browser.see(".found", "web");
             assertThat(browser.address()).doesNotContain("first");
             assertThat(browser.measure("arguments[0]([document.cookie.length])"))
                     .containsExactly(0);
