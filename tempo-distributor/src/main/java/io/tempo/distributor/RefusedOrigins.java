@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.google.common.base.Ascii;
 import com.google.common.base.CharMatcher;
 import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
@@ -45,16 +46,19 @@ final class RefusedOrigins {
             return next.serve(ctx, request)
                     .peekHeaders(
                             answer -> {
-                                if (refusesOrigin(answer)) {
+                                if (refusesOrigin(request.method(), answer)) {
                                     add(origin, setting);
                                 }
                             });
         };
     }
 
-    /** An answer to an allowed origin names it, even if it refuses the token. */
-    private static boolean refusesOrigin(ResponseHeaders answer) {
-        return answer.status().equals(HttpStatus.FORBIDDEN)
+    /**
+     * An answer to an allowed origin names it, even if it refuses the token. A preflight request is
+     * refused by any answer that does not.
+     */
+    private static boolean refusesOrigin(HttpMethod method, ResponseHeaders answer) {
+        return (method == HttpMethod.OPTIONS || answer.status().equals(HttpStatus.FORBIDDEN))
                 && !answer.contains(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN);
     }
 
@@ -71,7 +75,8 @@ final class RefusedOrigins {
         }
         warnings.warn(
                 source,
-                "refused a request from a web page of {}: to accept its spans, add this origin to {}",
+                "refused a request from a web page of {}: to accept its spans, add this origin to"
+                        + " {}",
                 shown,
                 setting);
     }

@@ -47,8 +47,8 @@ class JourneyTest {
         browser.see(".found .cause", cause);
         browser.click(".summary a", "failed");
         browser.see("#query", "{ status = error && nestedSetParent < 0 }");
- browser.see(".summary", "3 traces");
- browser.see(".found .badge", "failed · 502");
+        browser.see(".summary", "3 traces");
+        browser.see(".found .badge", "failed · 502");
         browser.click(".found b", "POST /checkout");
         browser.see("main > .cause", cause);
         browser.see(".row.failed", "the bank did not answer");
@@ -193,21 +193,23 @@ class JourneyTest {
     }
 
     @Test
- void theStatusNamesAPageWhoseSpansWereRefused(Browser browser) {
- 
- browser.open(tempo.address("/ready"));
- browser.measure("""
+    void theStatusNamesAPageWhoseSpansWereRefused(Browser browser) {
+
+        browser.open(tempo.address("/ready"));
+        browser.measure(
+                """
                 fetch('%s', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: '{}' })
                   .catch(() => {}).then(() => arguments[0]([]))
-                """.formatted(tempo.receiver()));
- browser.checkLogs("CORS policy", "Failed to load");
- browser.open(tempo.address("/ui/?p=status"));
- browser.see(".arrivals .problem", "1 request from pages of " + tempo.address(""));
- browser.see(".arrivals .problem", "otlp.protocols.http.cors.allowed_origins");
- }
+                """
+                        .formatted(tempo.receiver()));
+        browser.checkLogs("CORS policy", "Failed to load");
+        browser.open(tempo.address("/ui/?p=status"));
+        browser.see(".arrivals .problem", "1 request from pages of " + tempo.address(""));
+        browser.see(".arrivals .problem", "otlp.protocols.http.cors.allowed_origins");
+    }
 
- @Test
- void theStatusShowsTheInstances(Browser browser, @TempDir Path others) throws Exception {
+    @Test
+    void theStatusShowsTheInstances(Browser browser, @TempDir Path others) throws Exception {
         try (RunningTempo peer = new RunningTempo(others, "peers: {enabled: true}");
                 var _ = browser.visit(peer.address("/"))) {
             browser.click("nav a", "Status");

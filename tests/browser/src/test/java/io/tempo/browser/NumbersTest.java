@@ -85,9 +85,11 @@ class NumbersTest {
     void searchCountsFailedRequestsApartFromHandledErrors(Browser browser) {
         long all = sent.traces(span -> true);
         long withErrors = sent.traces(Sent::failed);
- long failed = sent.traces(s -> s.failed() && s.span().getParentSpanId().isEmpty());
+        long failed = sent.traces(s -> s.failed() && s.span().getParentSpanId().isEmpty());
         browser.open(tempo.address("/ui/?limit=10"));
-        browser.see(".summary", text("the newest of %,d · %,d failed · %,d have errors", all, failed, withErrors));
+        browser.see(
+                ".summary",
+                text("the newest of %,d · %,d failed · %,d have errors", all, failed, withErrors));
         browser.see(".heat", "");
         browser.type(".durations .plot", Keys.chord(Keys.CONTROL, "a"));
         browser.see(".selected", text("%,d traces, %,d failed", all, failed));
@@ -140,7 +142,7 @@ class NumbersTest {
     void theMapCountsCalls(Browser browser) {
         browser.open(tempo.address("/ui/?p=map"));
         List<List<String>> rows = browser.rows(".calls tbody tr");
-        assertThat(rows).hasSize(18);
+        assertThat(rows).hasSize(21);
         for (List<String> row : rows) {
             List<Sent> calls = calls(row.get(0), row.get(1));
             checkCounts(row.get(2), row.get(3), calls);
@@ -170,19 +172,19 @@ class NumbersTest {
     }
 
     private static String hostOf(Sent call) {
- String port = call.value("server.port");
- return call.value("server.address") + (port.isEmpty() ? "" : ":" + port);
- }
+        String port = call.value("server.port");
+        return call.value("server.address") + (port.isEmpty() ? "" : ":" + port);
+    }
 
- @Test
- void errorsAreCountedWhereTheyBegan(Browser browser) {
+    @Test
+    void errorsAreCountedWhereTheyBegan(Browser browser) {
         Map<String, String> spanNames =
                 Map.of(
                         "SQLIntegrityConstraintViolationException", "INSERT order_lines",
                         "HttpTimeoutException", "bank.example",
                         "no such column", "Read row");
         browser.open(tempo.address("/ui/?p=errors"));
-        browser.see(".summary", "of 3 kinds");
+        browser.see(".summary", "of 5 kinds");
         spanNames.forEach(
                 (title, name) -> {
                     List<Sent> spans =

@@ -44,14 +44,13 @@ final class RunningTempo implements AutoCloseable {
     }
 
     String receiver() {
- return "http://localhost:" + process.otlpHttpPort() + "/v1/traces";
- }
+        return "http://localhost:" + process.otlpHttpPort() + "/v1/traces";
+    }
 
- void send(ExportTraceServiceRequest spans, String... headers)
+    void send(ExportTraceServiceRequest spans, String... headers)
             throws IOException, InterruptedException {
         HttpRequest.Builder request =
-                HttpRequest.newBuilder(
-                                URI.create(receiver()))
+                HttpRequest.newBuilder(URI.create(receiver()))
                         .header("Content-Type", "application/x-protobuf")
                         .POST(HttpRequest.BodyPublishers.ofByteArray(spans.toByteArray()));
         if (headers.length > 0) {

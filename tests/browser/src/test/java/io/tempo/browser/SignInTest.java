@@ -83,13 +83,13 @@ class SignInTest {
             browser.see(".found", "web");
 
             browser.click("nav a", "Status");
- browser.see("h1", "Ready");
- browser.see(".state", "are shown to tokens with the role admin");
- assertThat(browser.count(".problem, .config")).isZero();
- browser.click("nav a", "Search");
+            browser.see("h1", "Ready");
+            browser.see(".state", "are shown to tokens with the role admin");
+            assertThat(browser.count(".problem, .config")).isZero();
+            browser.click("nav a", "Search");
 
- browser.reload();
- browser.see(".found", "web");
+            browser.reload();
+            browser.see(".found", "web");
             assertThat(browser.address()).doesNotContain("first");
             assertThat(browser.measure("arguments[0]([document.cookie.length])"))
                     .containsExactly(0);

@@ -69,7 +69,7 @@ class TraceTest {
         browser.click(".actions a", "Compare");
         browser.see(".verdict", "because of stock-db SELECT items");
         browser.see(".row.slower", "SELECT items");
- browser.see(".side.a", "typical of ");
+        browser.see(".side.a", "typical of ");
         browser.type(".waterfall", Keys.HOME, Keys.ENTER);
         browser.see(".both", "http.request.method");
         browser.click("[role=tab]", "Changed fields");
