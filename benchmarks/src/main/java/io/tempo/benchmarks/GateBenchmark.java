@@ -96,7 +96,7 @@ public class GateBenchmark {
                 "auth: {tokens_file: '%s', oidc: {issuer: a, audience: b, jwks_url: 'http://127.0.0.1:%d/'}}"
                         .formatted(file, issuer.activeLocalPort());
         AuthConfig auth = ConfigLoader.loadYaml("benchmark", yaml).config().auth().orElseThrow();
-        tokens = Authenticator.start(auth, true, Clock.systemUTC());
+        tokens = Authenticator.start(auth, true, Clock.systemUTC(), new SimpleMeterRegistry());
         String secret = token.equals("jwt") ? jwt(key) : listed;
         tokens.authenticate(secret).join();
         Optional<Authenticator> required =

@@ -15,6 +15,7 @@ import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.SpanRejection;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.tasks.Warnings;
 
 import java.time.Duration;
 import java.util.List;

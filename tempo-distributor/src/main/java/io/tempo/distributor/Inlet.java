@@ -2,6 +2,7 @@ package io.tempo.distributor;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.tasks.Warnings;
 import io.tempo.distributor.format.OtlpAssembler;
 
 /** One format on one transport, connected to the distributor. Thread-safe. */

@@ -4,13 +4,10 @@ import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.TenantBlocks;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import io.tempo.core.tasks.Warnings;
 
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Refuses requests that the heap has no room for: of one tenant too many, of the largest tenants
@@ -18,16 +15,13 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 final class Capacity {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Capacity.class);
     private static final Duration RETRY_SOON = Duration.ofSeconds(1);
     private static final Duration RETRY_LATER = Duration.ofSeconds(30);
-    private static final long LOG_INTERVAL_MILLIS = 60_000;
 
     private final LiveContext context;
     private final LiveTenants tenants;
-    private final AtomicReference<String> lastRefusal = new AtomicReference<>();
+    private final Warnings warnings = new Warnings(Capacity.class);
     private volatile long listedBlocks;
-    private volatile long nextLogMillis;
 
     Capacity(LiveContext context, LiveTenants tenants) {
         this.context = context;
@@ -79,7 +73,8 @@ final class Capacity {
 
     private IngestBackpressureException refusal(String reason, Duration retryAfter) {
         String message = reason + ". " + heapAdvice();
-        lastRefusal.set(message);
+        // Operators do not see the errors of clients.
+        warnings.warn("refusal", "Refusing spans: {}", message);
         return new IngestBackpressureException(message, retryAfter);
     }
 
@@ -91,15 +86,5 @@ final class Capacity {
             count += blocks.live().size() + blocks.unmarked().size() + blocks.compacted().size();
         }
         listedBlocks = count;
-    }
-
-    /** Logs the last refusal, at most once a minute: operators do not see clients' errors. */
-    void logRefusals() {
-        long now = context.clock().millis();
-        String refusal = now < nextLogMillis ? null : lastRefusal.getAndSet(null);
-        if (refusal != null) {
-            nextLogMillis = now + LOG_INTERVAL_MILLIS;
-            LOG.warn("Refusing spans: {}", refusal);
-        }
     }
 }

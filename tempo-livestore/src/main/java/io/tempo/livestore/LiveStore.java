@@ -311,7 +311,6 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         submitDue();
         tenants.discardEmpty();
         capacity.count(backend.list());
-        capacity.logRefusals();
     }
 
     /** Cuts heads if memory is short and no block that is being written will free any. */

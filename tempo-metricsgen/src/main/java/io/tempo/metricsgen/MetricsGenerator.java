@@ -13,6 +13,7 @@ import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.StatusPage;
+import io.tempo.core.tasks.Warnings;
 import io.tempo.metricsgen.processor.ProcessorSettings;
 import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.RegistrySettings;
@@ -52,8 +53,6 @@ public final class MetricsGenerator implements AutoCloseable {
     /** The delay before a sink that could not be opened is tried again. */
     private static final long RETRY_MILLIS = 60_000;
 
-    private static final long WARN_MILLIS = 5 * 60_000;
-
     private final MetricsGeneratorConfig config;
     private final boolean multitenant;
 
@@ -74,7 +73,7 @@ public final class MetricsGenerator implements AutoCloseable {
             Thread.ofPlatform().daemon().name("metrics-collector").unstarted(this::run);
     private volatile String instanceSuffix = "";
     private long configuredMillis;
-    private long warnedMillis;
+    private final Warnings warnings = new Warnings(MetricsGenerator.class);
     private long warnedSpans;
 
     /** Spans of tenants that have no generator because the memory budget was used up. */
@@ -277,7 +276,7 @@ public final class MetricsGenerator implements AutoCloseable {
         boolean configure = now - configuredMillis >= CONFIGURE_MILLIS;
         if (configure) {
             configuredMillis = now;
-            memoryWarning(now).ifPresent(log::warn);
+            memoryWarning().ifPresent(warning -> warnings.warn("memory", "{}", warning));
         }
         long idleSince = now - config.registry().staleDuration().toMillis();
         tenants.forEach(
@@ -303,11 +302,8 @@ public final class MetricsGenerator implements AutoCloseable {
                 });
     }
 
-    /** Describes what the memory limit has refused since the last warning, if one is due. */
-    Optional<String> memoryWarning(long now) {
-        if (now - warnedMillis < WARN_MILLIS) {
-            return Optional.empty();
-        }
+    /** Describes what the memory limit has refused since the last call. */
+    Optional<String> memoryWarning() {
         List<TenantId> limited = new ArrayList<>();
         tenants.forEach(
                 (tenant, generator) -> {
@@ -319,7 +315,6 @@ public final class MetricsGenerator implements AutoCloseable {
         if (limited.isEmpty() && spans == 0) {
             return Optional.empty();
         }
-        warnedMillis = now;
         warnedSpans += spans;
         return Optional.of(
                 ("The metrics-generator has reached its memory limit (%d of %d MiB used): %d"

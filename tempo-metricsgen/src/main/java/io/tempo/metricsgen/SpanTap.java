@@ -6,16 +6,15 @@ import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.tasks.Warnings;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Forwards spans to the store, and queues them for a {@link MetricsGenerator} of the same process.
@@ -32,8 +31,6 @@ public final class SpanTap implements SpanSink, AutoCloseable {
     /** Heap bytes of a {@link SpanBatch} per span, excluding the request. */
     private static final int BYTES_PER_SPAN = 32;
 
-    private static final long WARN_NANOS = Duration.ofMinutes(1).toNanos();
-
     private final SpanSink store;
     private final MetricsGenerator generator;
     private final MemoryBudget memory;
@@ -46,7 +43,7 @@ public final class SpanTap implements SpanSink, AutoCloseable {
     private final Map<TenantId, Long> queuedBytes = new HashMap<>();
     private boolean closed;
 
-    private final AtomicLong warnedNanos = new AtomicLong(System.nanoTime() - WARN_NANOS);
+    private final Warnings warnings = new Warnings(SpanTap.class);
 
     private record Stored(TenantId tenant, SpanBatch batch, long bytes) {}
 
@@ -87,14 +84,11 @@ public final class SpanTap implements SpanSink, AutoCloseable {
             }
         }
         generator.leaveOut(tenant, batch.spanCount());
-        long now = System.nanoTime();
-        long warned = warnedNanos.get();
-        if (now - warned >= WARN_NANOS && warnedNanos.compareAndSet(warned, now)) {
-            log.warn(
-                    "The metrics-generator cannot keep up, so spans of tenant {} are missing from"
-                            + " the metrics; /status/generator has the count",
-                    tenant);
-        }
+        warnings.warn(
+                "behind",
+                "The metrics-generator cannot keep up, so spans of tenant {} are missing from"
+                        + " the metrics; /status/generator has the count",
+                tenant);
     }
 
     private void run() {

@@ -69,7 +69,7 @@ class MetricsGeneratorTest {
                           %s
                         """
                                 .formatted(limits, yaml));
-        overrides = Overrides.start(config.overrides(), false);
+        overrides = Overrides.start(config.overrides(), false, new SimpleMeterRegistry());
         generator =
                 new MetricsGenerator(
                         config, overrides, Optional.of(this::sink), 1 << 20, clock, meters);
@@ -231,20 +231,17 @@ class MetricsGeneratorTest {
     @Test
     void theMemoryWarningIsRepeatedOnlyIfMoreWasRefused() throws IOException {
         start("", ALL);
-        long now = clock.millis();
-        long hour = Duration.ofHours(1).toMillis();
-        assertThat(generator.memoryWarning(now)).isEmpty();
+        assertThat(generator.memoryWarning()).isEmpty();
 
         generator.add(SHOP, spansWithIds(0, 20_000).batch());
-        assertThat(generator.memoryWarning(now).orElseThrow()).contains("[shop]", "-Xmx");
-        assertThat(generator.memoryWarning(now + hour)).isEmpty();
+        assertThat(generator.memoryWarning().orElseThrow()).contains("[shop]", "-Xmx");
+        assertThat(generator.memoryWarning()).isEmpty();
 
         for (int i = 0; i < 500; i++) {
             generator.add(new TenantId("t" + i), request().batch());
         }
-        assertThat(generator.memoryWarning(now + 1)).as("too soon").isEmpty();
-        assertThat(generator.memoryWarning(now + hour)).isPresent();
-        assertThat(generator.memoryWarning(now + 2 * hour)).isEmpty();
+        assertThat(generator.memoryWarning()).isPresent();
+        assertThat(generator.memoryWarning()).isEmpty();
     }
 
     @Test

@@ -45,7 +45,13 @@ final class Security implements AutoCloseable {
         try {
             tokens =
                     auth.filter(AuthConfig::requiresTokens)
-                            .map(a -> Authenticator.start(a, config.multitenancyEnabled(), clock));
+                            .map(
+                                    a ->
+                                            Authenticator.start(
+                                                    a,
+                                                    config.multitenancyEnabled(),
+                                                    clock,
+                                                    metrics));
         } catch (ConfigException e) {
             throw new IOException("auth.tokens_file: " + e.getMessage(), e);
         }

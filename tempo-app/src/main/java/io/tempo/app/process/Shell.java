@@ -76,7 +76,7 @@ final class Shell implements AutoCloseable {
         gate = security.gate();
         try {
             listeners = new Listeners(config.server(), config.internalServer(), gate, requests);
-            overrides = Overrides.start(config.overrides(), loaded.expandEnvironment());
+            overrides = Overrides.start(config.overrides(), loaded.expandEnvironment(), metrics);
         } catch (IOException | RuntimeException e) {
             security.close();
             throw e;

@@ -9,10 +9,10 @@ import java.util.UUID;
 public interface JobSource {
 
     /** The interval of a worker's heartbeats. */
-    Duration SIGN_OF_LIFE = Duration.ofSeconds(20);
+    Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(20);
 
     /**
-     * Takes a job. The worker must call {@link #isWanted} every {@link #SIGN_OF_LIFE}.
+     * Takes a job. The worker must call {@link #isWanted} every {@link #HEARTBEAT_INTERVAL}.
      *
      * @param worker the worker's unique name
      * @return empty if there is no job now

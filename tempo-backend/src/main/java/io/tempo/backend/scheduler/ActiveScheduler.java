@@ -34,7 +34,7 @@ final class ActiveScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(ActiveScheduler.class);
 
     /** A worker without a heartbeat for this long counts as dead. */
-    static final Duration SILENCE = JobSource.SIGN_OF_LIFE.multipliedBy(5);
+    static final Duration SILENCE = JobSource.HEARTBEAT_INTERVAL.multipliedBy(5);
 
     /** Older no-compact flags were left behind by a crashed block-builder. */
     private static final Duration FLAGS_COUNT = Duration.ofDays(1);
@@ -53,7 +53,7 @@ final class ActiveScheduler {
     private volatile boolean ready;
 
     /** The last heartbeat of each job; none for jobs that the previous lease holder assigned. */
-    private final Map<UUID, Long> heardOf = new ConcurrentHashMap<>();
+    private final Map<UUID, Long> heartbeatNanos = new ConcurrentHashMap<>();
 
     ActiveScheduler(
             Ledger ledger,
@@ -164,7 +164,7 @@ final class ActiveScheduler {
     private BlockJob begin(BlockJob job, String worker, UUID redaction) throws IOException {
         RunningJob running = RunningJob.of(job, worker, context.time().now(), redaction);
         ledger.change(state -> state.with(running));
-        heardOf.put(job.id(), context.time().nanos());
+        heartbeatNanos.put(job.id(), context.time().nanos());
         context.metrics().created(running);
         LOG.debug("assigned to worker {}: {}", worker, running);
         return job;
@@ -211,7 +211,7 @@ final class ActiveScheduler {
         if (ledger.state().job(id).isEmpty()) {
             return false;
         }
-        heardOf.put(id, context.time().nanos());
+        heartbeatNanos.put(id, context.time().nanos());
         return true;
     }
 
@@ -349,7 +349,7 @@ final class ActiveScheduler {
     private void giveBack(RunningJob job) throws IOException {
         ledger.change(state -> state.without(job));
         context.metrics().retried(job);
-        heardOf.remove(job.id());
+        heartbeatNanos.remove(job.id());
         merges.changed();
     }
 
@@ -388,7 +388,7 @@ final class ActiveScheduler {
                 new FinishedJobs.Finished(job, context.time().now(), succeeded, outcome);
         finished.add(end);
         context.metrics().ended(end);
-        heardOf.remove(job.id());
+        heartbeatNanos.remove(job.id());
         merges.changed();
     }
 
@@ -444,7 +444,7 @@ final class ActiveScheduler {
     private synchronized void giveUpLostJobs() throws IOException {
         Instant oldest = context.time().now().minus(context.settings().deadJobTimeout());
         for (RunningJob job : ledger.state().jobs()) {
-            if (context.time().hasPassed(SILENCE, heardOf.getOrDefault(job.id(), since))) {
+            if (context.time().hasPassed(SILENCE, heartbeatNanos.getOrDefault(job.id(), since))) {
                 fail(job, job.inputs(), "worker " + job.worker() + " stopped sending heartbeats");
             } else if (job.began().isBefore(oldest)) {
                 fail(

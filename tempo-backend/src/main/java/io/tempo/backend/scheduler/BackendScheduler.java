@@ -11,35 +11,23 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
-import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.redaction.Redactions;
-import io.tempo.core.config.Config;
-import io.tempo.core.config.StorageBackend;
-import io.tempo.core.config.StorageConfig;
-import io.tempo.core.config.schema.HostName;
-import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
-import io.tempo.core.storage.ThreadPools;
-import io.tempo.core.storage.blocks.BlockList;
-import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.lease.Lease;
 import io.tempo.core.storage.lease.LeaseLostException;
 import io.tempo.core.storage.lease.SharedState;
+import io.tempo.core.tasks.PeriodicTask;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Schedules compaction, retention and redaction for the blocks of a store.
@@ -69,8 +57,14 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     private final Redactions.State state = new StateAccess();
     private final LocalRedactions local;
     private final FinishedJobs finished;
-    private final ScheduledExecutorService leaseKeeper;
-    private final ScheduledExecutorService maintainer;
+    private final PeriodicTask leaseKeeper;
+    private final PeriodicTask maintainer;
+    private final PeriodicTask redactor;
+    private final PeriodicTask reporter;
+    private final PeriodicTask diskWatch;
+
+    /** Maintenance, redactions and the disk watch change the same blocks, so they take turns. */
+    private final Object turn = new Object();
 
     /** Null while another process has the lease, or may have it. */
     private volatile ActiveScheduler active;
@@ -78,14 +72,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     /** Whether Tempo's own scheduler is working on the store. */
     private volatile boolean paused;
 
-    /** The last error in acquiring or renewing the lease; "" if there was none. */
-    private volatile String problem = "";
-
-    /** When this process last reported to the lease holder; for the maintenance thread. */
+    /** When this process last reported to the lease holder. */
     private Instant reportedAt = Instant.MIN;
-
-    /** Why that failed; "" if it did not. */
-    private String reportProblem = "";
 
     /** Brings the list of blocks up to date. */
     @FunctionalInterface
@@ -97,47 +85,9 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
      * Creates a scheduler, which is idle until it is {@linkplain #start started}.
      *
      * @param name of this process in logs and on the status page
-     * @param blocks of the store; the caller keeps polling it
      * @param refresh polls the blocks at once, and marks the lists of failing tenants as incomplete
-     * @param policy of each tenant; not cached
-     * @param recent spans that are not in stored blocks yet
      */
-    public BackendScheduler(
-            Config config,
-            String name,
-            BlockStore store,
-            BlockList blocks,
-            Refresh refresh,
-            Function<TenantId, CompactionPolicy> policy,
-            RecentSpans recent,
-            Clock clock,
-            MeterRegistry registry) {
-        this(
-                new SchedulerContext(
-                        SchedulerSettings.of(config),
-                        policy,
-                        store,
-                        blocks,
-                        new Time(clock, System::nanoTime),
-                        new SchedulerMetrics(registry),
-                        recent,
-                        disk(config.storage().trace()),
-                        HostName.get()
-                                + ":"
-                                + config.liveStore().wal().path().toAbsolutePath().normalize()),
-                name,
-                refresh);
-        Gauge.builder("tempo_backend_scheduler_active", this, s -> s.isActive() ? 1 : 0)
-                .register(registry);
-    }
-
-    private static Disk disk(StorageConfig.Trace storage) {
-        return storage.backend() == StorageBackend.LOCAL
-                ? Disk.of(storage.local().path())
-                : Disk.ENDLESS;
-    }
-
-    BackendScheduler(SchedulerContext context, String name, Refresh refresh) {
+    public BackendScheduler(SchedulerContext context, String name, Refresh refresh) {
         this.context = context;
         this.refresh = refresh;
         this.shared =
@@ -149,45 +99,57 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                         context.time().nanoTime());
         this.local = new LocalRedactions(context, refresh);
         this.finished = new FinishedJobs(context.settings().rememberedJobs());
-        this.leaseKeeper = thread("backend-scheduler-lease");
-        this.maintainer = thread("backend-scheduler");
+        MeterRegistry registry = context.metrics().registry();
+        this.leaseKeeper =
+                new PeriodicTask(
+                        "scheduler-lease",
+                        "compaction and retention are not running: cannot use " + STATE,
+                        registry,
+                        this::acquireOrRenew);
+        this.maintainer =
+                inTurn(
+                        "block-maintenance",
+                        "block maintenance failed, will retry",
+                        this::maintainBlocks);
+        this.redactor =
+                inTurn(
+                        "redactions",
+                        "advancing redactions failed, will retry",
+                        this::advanceRedactions);
+        this.reporter =
+                inTurn(
+                        "redaction-reports",
+                        "redactions may not cover this process's recent spans",
+                        () -> local.report(state));
+        this.diskWatch =
+                inTurn(
+                        "disk-watch",
+                        "cannot check or free space on the disk of the blocks",
+                        this::makeRoom);
+        Gauge.builder("tempo_backend_scheduler_active", this, s -> s.isActive() ? 1 : 0)
+                .register(registry);
     }
 
-    private static ScheduledExecutorService thread(String name) {
-        return Executors.newSingleThreadScheduledExecutor(
-                Thread.ofPlatform().daemon().name(name).factory());
+    private PeriodicTask inTurn(String name, String failureMessage, PeriodicTask.Work work) {
+        return new PeriodicTask(
+                name,
+                failureMessage,
+                context.metrics().registry(),
+                () -> {
+                    synchronized (turn) {
+                        work.run();
+                    }
+                });
     }
 
     /** Starts competing for the lease, and works once it has it. */
     public void start() {
-        every(
-                leaseKeeper,
-                Lease.RENEWAL,
-                () -> {
-                    boolean worked = isActive();
-                    keepLease();
-                    if (!worked && isActive()) {
-                        maintainer.execute(this::maintain);
-                    }
-                });
-        every(maintainer, context.settings().maintenanceInterval(), this::maintain);
-        every(maintainer, REDACTION_INTERVAL, this::redact);
-        every(maintainer, DISK_WATCH, this::watchDisk);
-    }
-
-    private static void every(ScheduledExecutorService thread, Duration period, Runnable task) {
-        var _ =
-                thread.scheduleWithFixedDelay(
-                        () -> {
-                            try {
-                                task.run();
-                            } catch (RuntimeException | Error e) {
-                                LOG.error("a periodic task of the backend-scheduler failed", e);
-                            }
-                        },
-                        0,
-                        period.toMillis(),
-                        TimeUnit.MILLISECONDS);
+        leaseKeeper.wake();
+        leaseKeeper.start(Lease.RENEWAL);
+        maintainer.start(context.settings().maintenanceInterval());
+        redactor.wake();
+        redactor.start(REDACTION_INTERVAL);
+        diskWatch.start(DISK_WATCH);
     }
 
     /** Whether this process holds the lease. */
@@ -199,12 +161,12 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     /** Why the last attempt to take or renew the lease failed; empty if it did not. */
     public Optional<String> leaseProblem() {
-        return Optional.of(problem)
-                .filter(reason -> !reason.isEmpty())
+        return leaseKeeper
+                .problem()
                 .map(reason -> "the backend-scheduler cannot use its lease: " + reason);
     }
 
-    void keepLease() {
+    private void acquireOrRenew() throws IOException {
         ActiveScheduler now = active;
         try {
             if (now == null) {
@@ -215,23 +177,11 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
             } else {
                 now.ledger().renew();
             }
-            problem = "";
         } catch (LeaseLostException e) {
             active = null;
             context.metrics().idle();
             LOG.warn("lost the backend-scheduler lease, now on standby: {}", e.getMessage());
-        } catch (IOException e) {
-            warnOnce(e);
         }
-    }
-
-    /** Logs each distinct error once, since the lease is retried every few seconds. */
-    private void warnOnce(IOException e) {
-        String reason = String.valueOf(e.getMessage());
-        if (!problem.equals(reason)) {
-            LOG.warn("compaction and retention are not running: cannot use {}: {}", STATE, reason);
-        }
-        problem = reason;
     }
 
     private void takeOver(Lease lease) throws IOException {
@@ -240,48 +190,43 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
             LOG.info(
                     "acquired the backend-scheduler lease; this process now runs compaction and"
                             + " retention");
+            maintainer.wake();
         } catch (IOException e) {
             lease.close();
             throw e;
         }
     }
 
-    void maintain() {
+    private void maintainBlocks() throws IOException {
         ActiveScheduler now = active;
         if (now == null) {
             return;
         }
-        try {
-            now.maintain();
-            if (context.settings().monolithic()) {
-                local.register(state, now.ledger().document());
-            }
-            if (isTempoAtWork(now)) {
-                now.setReady(false);
-                now.pauseRedactions(PAUSED);
-            } else if (!now.isReady()) {
-                refresh.run();
-                now.setReady(true);
-            }
-            if (now.isReady()) {
-                now.retain();
-            }
-        } catch (IOException e) {
-            LOG.warn("block maintenance failed, will retry: {}", e.getMessage());
+
+        now.maintain();
+        if (context.settings().monolithic()) {
+            local.register(state, now.ledger().document());
+        }
+        if (isTempoAtWork(now)) {
+            now.setReady(false);
+            now.pauseRedactions(PAUSED);
+        } else if (!now.isReady()) {
+            refresh.run();
+            now.setReady(true);
+        }
+        if (now.isReady()) {
+            now.retain();
         }
     }
 
     /** Advances redactions; runs often because users wait for them. */
-    void redact() {
+    private void advanceRedactions() throws IOException {
         ActiveScheduler now = active;
         if (now == null) {
             reportToLeaseHolder();
         } else if (now.isReady()) {
-            try {
-                now.redact();
-            } catch (IOException e) {
-                LOG.warn("advancing redactions failed, will retry: {}", e.getMessage());
-            }
+
+            now.redact();
         }
     }
 
@@ -291,28 +236,15 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
             return;
         }
         reportedAt = now;
-        try {
-            local.report(state);
-            reportProblem = "";
-        } catch (IOException e) {
-            String reason = String.valueOf(e.getMessage());
-            if (!reason.equals(reportProblem)) {
-                LOG.warn("redactions may not cover this process's recent spans: {}", reason);
-            }
-            reportProblem = reason;
-        }
+        reporter.runOnce();
     }
 
     /** Frees disk space before the live-store has to refuse spans. */
-    void watchDisk() {
+    private void makeRoom() throws IOException {
         ActiveScheduler now = active;
         if (now != null && now.isReady()) {
-            try {
-                now.makeRoom();
-            } catch (IOException e) {
-                LOG.warn(
-                        "cannot check or free space on the disk of the blocks: {}", e.getMessage());
-            }
+
+            now.makeRoom();
         }
     }
 
@@ -329,6 +261,24 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
             LOG.warn("compaction and retention are paused: {}", PAUSED);
         }
         return paused;
+    }
+
+    // One run of a periodic task, for tests with simulated time.
+
+    void keepLease() {
+        leaseKeeper.runOnce();
+    }
+
+    void maintain() {
+        maintainer.runOnce();
+    }
+
+    void redact() {
+        redactor.runOnce();
+    }
+
+    void watchDisk() {
+        diskWatch.runOnce();
     }
 
     // ---- workers ----
@@ -425,10 +375,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     /** Stops all work and releases the lease. */
     @Override
     public void close() {
-        maintainer.shutdownNow();
-        leaseKeeper.shutdownNow();
-        ThreadPools.awaitEnd(maintainer, LOG, "block maintenance");
-        ThreadPools.awaitEnd(leaseKeeper, LOG, "a renewal of the lease");
+        List.of(reporter, maintainer, redactor, diskWatch, leaseKeeper)
+                .forEach(PeriodicTask::close);
         deregister();
         ActiveScheduler last = active;
         active = null;
@@ -439,7 +387,9 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     private void deregister() {
         // A store that is failing would only delay the shutdown.
-        if (context.settings().monolithic() && problem.isEmpty() && reportProblem.isEmpty()) {
+        if (context.settings().monolithic()
+                && leaseKeeper.problem().isEmpty()
+                && reporter.problem().isEmpty()) {
             try {
                 local.deregister(state);
             } catch (IOException e) {

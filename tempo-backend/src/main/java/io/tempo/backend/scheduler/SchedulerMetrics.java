@@ -45,6 +45,10 @@ final class SchedulerMetrics {
         this.deleted = registry.counter("tempodb_retention_deleted_total");
     }
 
+    MeterRegistry registry() {
+        return registry;
+    }
+
     void created(RunningJob job) {
         count("jobs_created_total", job.tenant(), job.kind());
         // Tempo numbers its job providers in the order of the job kinds.

@@ -5,7 +5,7 @@ import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
-import io.tempo.core.storage.ThreadPools;
+import io.tempo.core.tasks.PeriodicTask;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,8 +15,6 @@ import java.net.ProtocolException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 
@@ -53,7 +51,7 @@ public final class BackendWorker implements AutoCloseable {
     private final DoubleSupplier others;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final Thread thread;
-    private final ScheduledExecutorService signs;
+    private final PeriodicTask heartbeats;
 
     /** The last error in calling the scheduler; "" if the call succeeded. */
     private volatile String problem = "";
@@ -87,17 +85,17 @@ public final class BackendWorker implements AutoCloseable {
         this.timeToFinish = timeToFinish;
         this.others = others;
         this.thread = Thread.ofPlatform().daemon().name("backend-worker").unstarted(this::work);
-        this.signs =
-                Executors.newSingleThreadScheduledExecutor(
-                        Thread.ofPlatform().daemon().name("backend-worker-signs").factory());
+        this.heartbeats =
+                new PeriodicTask(
+                        "backend-worker-heartbeat",
+                        "a heartbeat to the backend-scheduler failed, the job continues",
+                        rewriter.metrics().registry,
+                        this::heartbeat);
     }
 
     /** Starts polling for jobs. */
     public void start() {
-        long period = JobSource.SIGN_OF_LIFE.toMillis();
-        var _ =
-                signs.scheduleWithFixedDelay(
-                        this::giveSignOfLife, period, period, TimeUnit.MILLISECONDS);
+        heartbeats.start(JobSource.HEARTBEAT_INTERVAL);
         thread.start();
     }
 
@@ -227,18 +225,14 @@ public final class BackendWorker implements AutoCloseable {
         }
     }
 
-    private void giveSignOfLife() {
+    private void heartbeat() throws IOException {
         BlockJob job;
         synchronized (this) {
             job = current;
         }
-        try {
-            if (job != null && !jobs.isWanted(job.id())) {
-                LOG.info("job {} was cancelled by the scheduler", job.id());
-                interrupt(job);
-            }
-        } catch (IOException | RuntimeException e) {
-            LOG.debug("heartbeat failed; job {} continues", job.id(), e);
+        if (job != null && !jobs.isWanted(job.id())) {
+            LOG.info("job {} was cancelled by the scheduler", job.id());
+            interrupt(job);
         }
     }
 
@@ -267,7 +261,6 @@ public final class BackendWorker implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        signs.shutdownNow();
-        ThreadPools.awaitEnd(signs, LOG, "a heartbeat to the backend-scheduler");
+        heartbeats.close();
     }
 }

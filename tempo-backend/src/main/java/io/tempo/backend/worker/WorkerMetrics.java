@@ -9,7 +9,7 @@ import io.tempo.core.block.merge.BlockMerger;
 /** The worker's metrics, with Tempo's names. Thread-safe. */
 final class WorkerMetrics {
 
-    private final MeterRegistry registry;
+    final MeterRegistry registry;
     final Counter errors;
     final Counter callRetries;
     final Counter badJobs;

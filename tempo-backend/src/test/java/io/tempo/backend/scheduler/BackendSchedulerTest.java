@@ -86,7 +86,7 @@ class BackendSchedulerTest {
         process.turn();
         BlockJob lost = process.scheduler.next("gone").orElseThrow();
 
-        world.pass(JobSource.SIGN_OF_LIFE);
+        world.pass(JobSource.HEARTBEAT_INTERVAL);
         assertThat(process.scheduler.isWanted(lost.id())).isTrue();
         world.pass(ActiveScheduler.SILENCE);
         process.turn();

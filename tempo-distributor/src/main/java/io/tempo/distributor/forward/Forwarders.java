@@ -13,7 +13,7 @@ import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.server.MemoryBudget;
-import io.tempo.distributor.Warnings;
+import io.tempo.core.tasks.Warnings;
 
 import java.io.IOException;
 import java.time.Duration;

@@ -45,7 +45,6 @@ final class QueueSender {
     private final BackoffConfig backoff;
     private final Duration ageLimit;
     private final CountDownLatch closing;
-    private final LogPace losses;
     private volatile boolean failing;
 
     /** Why the last request failed; "" if it succeeded. */
@@ -74,7 +73,6 @@ final class QueueSender {
         this.tenant = tenant;
         this.receiver = receiver;
         this.closing = closing;
-        this.losses = receiver.losses();
         RemoteWriteConfig.Queue config = receiver.config().queueConfig();
         backoff = new BackoffConfig(config.minBackoff(), config.maxBackoff());
         ageLimit = config.sampleAgeLimit();
@@ -86,13 +84,15 @@ final class QueueSender {
 
     private void dropped(SampleCounts counts, String reason) {
         metrics.dropped(counts, reason);
-        if (reason.equals(DiskQueue.FULL) && losses.isDue()) {
-            log.warn(
-                    "{} is too far behind: the oldest {} samples of tenant {} are lost, as"
-                            + " metrics_generator.storage.remote_write_queue_bytes is used up",
-                    receiver.url(),
-                    counts.all(),
-                    tenant);
+        if (reason.equals(DiskQueue.FULL)) {
+            receiver.warnings()
+                    .warn(
+                            reason,
+                            "{} is too far behind: the oldest {} samples of tenant {} are lost, as"
+                                + " metrics_generator.storage.remote_write_queue_bytes is used up",
+                            receiver.url(),
+                            counts.all(),
+                            tenant);
         }
     }
 
@@ -107,14 +107,14 @@ final class QueueSender {
             queue.add(format, timeMillis, counts, body);
         } catch (IOException e) {
             metrics.dropped(counts, "queue_failed");
-            if (losses.isDue()) {
-                log.error(
-                        "{} samples of tenant {} for {} are lost: {}",
-                        counts.all(),
-                        tenant,
-                        receiver.url(),
-                        FileFailure.describe(e));
-            }
+            receiver.warnings()
+                    .warn(
+                            "queue_failed",
+                            "{} samples of tenant {} for {} are lost: {}",
+                            counts.all(),
+                            tenant,
+                            receiver.url(),
+                            FileFailure.describe(e));
             return;
         }
         wake();
@@ -215,23 +215,25 @@ final class QueueSender {
     private void refused(QueuedRequest request, String reason) {
         metrics.failed(request.counts());
         problem = reason;
-        if (losses.isDue()) {
-            log.warn(
-                    "{} refuses {} samples of tenant {}, which are lost: {}",
-                    receiver.url(),
-                    request.counts().all(),
-                    tenant,
-                    reason);
-        }
+        receiver.warnings()
+                .warn(
+                        "refused",
+                        "{} refuses {} samples of tenant {}, which are lost: {}",
+                        receiver.url(),
+                        request.counts().all(),
+                        tenant,
+                        reason);
     }
 
     private void pause(WriteOutcome.Unavailable unavailable, int failures) {
-        if (failures > ORDINARY_FAILURES && receiver.failures().isDue()) {
-            log.warn(
-                    "{} does not take samples of tenant {}, which wait: {}",
-                    receiver.url(),
-                    tenant,
-                    unavailable.reason());
+        if (failures > ORDINARY_FAILURES) {
+            receiver.warnings()
+                    .warn(
+                            "unavailable",
+                            "{} does not take samples of tenant {}, which wait: {}",
+                            receiver.url(),
+                            tenant,
+                            unavailable.reason());
         }
         if (closing.getCount() == 0) {
             givenUp = true;

@@ -10,6 +10,7 @@ import io.tempo.core.config.RemoteWriteConfig;
 import io.tempo.core.config.schema.Secret;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.BuildInfo;
+import io.tempo.core.tasks.Warnings;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -60,8 +61,7 @@ final class WriteEndpoint implements AutoCloseable {
     private final HttpPoster transport;
     private final List<RelabelRule> relabelling;
     private final Semaphore requests;
-    private final LogPace failures = new LogPace();
-    private final LogPace losses = new LogPace();
+    private final Warnings warnings = new Warnings(WriteEndpoint.class);
 
     private WriteEndpoint(
             RemoteWriteConfig config,
@@ -289,14 +289,9 @@ final class WriteEndpoint implements AutoCloseable {
         return requests;
     }
 
-    /** Limits the log lines about retryable failures. */
-    LogPace failures() {
-        return failures;
-    }
-
-    /** Limits the log lines about lost samples. */
-    LogPace losses() {
-        return losses;
+    /** Shared by the senders of all tenants. */
+    Warnings warnings() {
+        return warnings;
     }
 
     /** Aborts the requests in flight. */

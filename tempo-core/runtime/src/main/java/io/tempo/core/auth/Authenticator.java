@@ -1,15 +1,14 @@
 package io.tempo.core.auth;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.schema.ConfigException;
+import io.tempo.core.tasks.PeriodicTask;
 
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Finds the identity of a token, in the tokens file or by the issuer's signature. A token of the
@@ -17,22 +16,27 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Authenticator implements AutoCloseable {
 
-    private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(1);
 
     private final Clock clock;
     private final Optional<TokensFile> file;
     private final Optional<JwtVerifier> jwts;
-    private final ScheduledExecutorService reloader =
-            Executors.newSingleThreadScheduledExecutor(
-                    Thread.ofVirtual().name("tokens-reload").factory());
+    private final PeriodicTask reloader;
 
-    private Authenticator(AuthConfig config, boolean multitenancy, Clock clock) {
+    private Authenticator(
+            AuthConfig config, boolean multitenancy, Clock clock, MeterRegistry metrics) {
         this.clock = clock;
         this.file =
                 config.tokensFile().isEmpty()
                         ? Optional.empty()
                         : Optional.of(new TokensFile(config.tokensFile(), multitenancy));
         this.jwts = config.oidc().map(oidc -> new JwtVerifier(oidc, multitenancy, clock));
+        this.reloader =
+                new PeriodicTask(
+                        "tokens-reload",
+                        "cannot reload auth.tokens_file, the previous tokens stay valid",
+                        metrics,
+                        () -> file.orElseThrow().reload());
     }
 
     /**
@@ -42,12 +46,12 @@ public final class Authenticator implements AutoCloseable {
      * @throws ConfigException if the file cannot be read or has a mistake
      * @throws IllegalArgumentException naming the key of a malformed address
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // a reload handles its own failures
-    public static Authenticator start(AuthConfig config, boolean multitenancy, Clock clock) {
-        Authenticator started = new Authenticator(config, multitenancy, clock);
-        long millis = RELOAD_INTERVAL.toMillis();
-        started.reloader.scheduleWithFixedDelay(
-                started::reload, millis, millis, TimeUnit.MILLISECONDS);
+    public static Authenticator start(
+            AuthConfig config, boolean multitenancy, Clock clock, MeterRegistry metrics) {
+        Authenticator started = new Authenticator(config, multitenancy, clock, metrics);
+        if (started.file.isPresent()) {
+            started.reloader.start(RELOAD_INTERVAL);
+        }
         return started;
     }
 
@@ -76,15 +80,15 @@ public final class Authenticator implements AutoCloseable {
 
     /** Whether the tokens file was valid when it was last read. True without a file. */
     public boolean lastReloadSuccessful() {
-        return file.map(TokensFile::lastReloadSuccessful).orElse(true);
+        return reloader.problem().isEmpty();
     }
 
     void reload() {
-        file.ifPresent(TokensFile::reload);
+        reloader.runOnce();
     }
 
     @Override
     public void close() {
-        reloader.shutdown();
+        reloader.close();
     }
 }

@@ -101,6 +101,18 @@ public record TokenList(Map<String, Token> byHash) {
         return new TokenList(Map.copyOf(tokens));
     }
 
+    /**
+     * Refuses a file that ends after {@code tokens:}, as one does that is half written.
+     *
+     * @throws ConfigException unless the key has a list
+     */
+    static void requireExplicitList(String source, String text) {
+        YamlNode.Mapping file = YamlDocument.parse(source, text);
+        if (!(file.get("tokens") instanceof YamlNode.Sequence)) {
+            throw wrong(file.position(), "tokens", "has no list; to revoke all, write tokens: []");
+        }
+    }
+
     private static Token token(YamlNode node) {
         if (!(node instanceof YamlNode.Mapping entry)) {
             throw wrong(node.position(), "tokens", "expected {name, sha256, tenants, roles}");

@@ -6,6 +6,7 @@ import io.tempo.core.config.schema.ConfigException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.io.IOException;
 import java.util.Optional;
 
 /** The tokens of the last valid version of a file. Thread-safe. */
@@ -20,8 +21,8 @@ final class TokensFile {
     /** The content that {@link #tokens} were parsed from. Guarded by this. */
     private String text;
 
-    /** Why the last reload failed; null if it succeeded. */
-    private volatile String problem;
+    /** The content at the last read. Guarded by this. */
+    private String lastRead;
 
     /**
      * Reads the file.
@@ -31,42 +32,39 @@ final class TokensFile {
     TokensFile(String path, boolean multitenancy) {
         this.path = path;
         this.multitenancy = multitenancy;
-        load();
+        text = ConfigLoader.readFile(path);
+        tokens = TokenList.parse(path, text, multitenancy);
     }
 
     Optional<TokenList.Token> find(String sha256) {
         return Optional.ofNullable(tokens.byHash().get(sha256));
     }
 
-    boolean lastReloadSuccessful() {
-        return problem == null;
-    }
-
-    /** Reads the file again. If that fails, the tokens stay, and the reason is logged once. */
-    synchronized void reload() {
+    /**
+     * Reads the file again. A version that removes tokens takes effect once two reads in a row have
+     * found it, because a file that is being written looks like one with fewer tokens.
+     *
+     * @throws IOException if it cannot be read or has a mistake; the previous tokens stay
+     */
+    synchronized void reload() throws IOException {
         try {
-            if (load() || problem != null) {
+            String before = lastRead;
+            lastRead = ConfigLoader.readFile(path);
+            if (lastRead.equals(text)) {
+                return;
+            }
+            TokenList read = TokenList.parse(path, lastRead, multitenancy);
+            if (read.byHash().isEmpty()) {
+                TokenList.requireExplicitList(path, lastRead);
+            }
+            if (lastRead.equals(before)
+                    || read.byHash().keySet().containsAll(tokens.byHash().keySet())) {
+                tokens = read;
+                text = lastRead;
                 log.info("reloaded {} tokens from {}", tokens.byHash().size(), path);
             }
-            problem = null;
         } catch (ConfigException e) {
-            if (!e.getMessage().equals(problem)) {
-                log.error(
-                        "cannot reload auth.tokens_file, the previous tokens stay valid: {}",
-                        e.getMessage());
-            }
-            problem = e.getMessage();
+            throw new IOException(e.getMessage(), e);
         }
-    }
-
-    /** Returns whether the content has changed. */
-    private synchronized boolean load() {
-        String current = ConfigLoader.readFile(path);
-        if (current.equals(text)) {
-            return false;
-        }
-        tokens = TokenList.parse(path, current, multitenancy);
-        text = current;
-        return true;
     }
 }

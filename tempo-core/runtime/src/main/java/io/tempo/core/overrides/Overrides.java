@@ -1,5 +1,7 @@
 package io.tempo.core.overrides;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Limits;
 import io.tempo.core.config.OverridesConfig;
 import io.tempo.core.config.UserOverridesConfig;
@@ -7,13 +9,14 @@ import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.TenantLimits;
 import io.tempo.core.config.loader.UserLimits;
 import io.tempo.core.config.schema.ConfigException;
-import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.config.schema.Section;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.tasks.PeriodicTask;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -40,16 +43,12 @@ public final class Overrides implements AutoCloseable {
 
     private final OverridesConfig config;
     private final boolean expandEnvironment;
-    private final Thread reloader;
+    private final PeriodicTask reloader;
 
-    /** The text and the complaint of the last look; null before. Guarded by this. */
+    /** The text of the last valid version; null before. Guarded by this. */
     private String lastText;
 
-    private String lastComplaint;
-
     private volatile TenantLimits tenants = TenantLimits.NONE;
-    private volatile boolean lastReloadSuccessful = true;
-    private volatile boolean closed;
 
     /** Guarded by this. */
     private Map<TenantId, UserLimits> userLimits = Map.of();
@@ -57,19 +56,15 @@ public final class Overrides implements AutoCloseable {
     private Section defaultSection;
     private volatile Map<TenantId, Limits> overlaid = Map.of();
 
-    private Overrides(OverridesConfig config, boolean expandEnvironment) {
+    private Overrides(OverridesConfig config, boolean expandEnvironment, MeterRegistry metrics) {
         this.config = config;
         this.expandEnvironment = expandEnvironment;
-        if (!hasFile()) {
-            reloader = null;
-            return;
-        }
-        load();
-        Duration period = config.perTenantOverridePeriod();
-        reloader =
-                period.isZero()
-                        ? null
-                        : Thread.ofVirtual().name("overrides-reload").unstarted(this::keepLoading);
+        this.reloader =
+                new PeriodicTask(
+                        "overrides-reload",
+                        "cannot reload overrides, keeping the previous limits",
+                        metrics,
+                        this::loadAgain);
     }
 
     /**
@@ -78,10 +73,14 @@ public final class Overrides implements AutoCloseable {
      * @param expandEnvironment whether references to the environment are replaced in it
      * @throws ConfigException if the file cannot be read or is wrong
      */
-    public static Overrides start(OverridesConfig config, boolean expandEnvironment) {
-        Overrides overrides = new Overrides(config, expandEnvironment);
-        if (overrides.reloader != null) {
-            overrides.reloader.start();
+    public static Overrides start(
+            OverridesConfig config, boolean expandEnvironment, MeterRegistry metrics) {
+        Overrides overrides = new Overrides(config, expandEnvironment, metrics);
+        if (overrides.hasFile()) {
+            overrides.load();
+            if (config.perTenantOverridePeriod().isPositive()) {
+                overrides.reloader.start(config.perTenantOverridePeriod());
+            }
         }
         return overrides;
     }
@@ -89,7 +88,8 @@ public final class Overrides implements AutoCloseable {
     /** The same limits for every tenant, for ever. */
     public static Overrides of(Limits defaults) {
         UserOverridesConfig none = ConfigLoader.defaults().overrides().userConfigurableOverrides();
-        return new Overrides(new OverridesConfig(defaults, "", Duration.ZERO, none, false), false);
+        OverridesConfig config = new OverridesConfig(defaults, "", Duration.ZERO, none, false);
+        return new Overrides(config, false, new SimpleMeterRegistry());
     }
 
     /** What the tenant may do now. */
@@ -157,7 +157,7 @@ public final class Overrides implements AutoCloseable {
 
     /** Whether the last look at the runtime file found it in order. True without a file. */
     public boolean lastReloadSuccessful() {
-        return lastReloadSuccessful;
+        return reloader.problem().isEmpty();
     }
 
     /**
@@ -166,27 +166,21 @@ public final class Overrides implements AutoCloseable {
      * @return whether the file is in order
      */
     public boolean reload() {
-        if (!hasFile()) {
-            return true;
-        }
+        return !hasFile() || reloader.runOnce();
+    }
+
+    private void loadAgain() throws IOException {
         try {
             load();
-            return true;
         } catch (ConfigException e) {
-            if (!closed) { // which may have cut the reading short
-                complain(e);
-            }
-            return false;
+            throw new IOException(e.getMessage(), e);
         }
     }
 
     /** Stops looking at the file; limits stay as they are. */
     @Override
     public void close() {
-        closed = true;
-        if (reloader != null) {
-            reloader.interrupt();
-        }
+        reloader.close();
     }
 
     private boolean hasFile() {
@@ -194,7 +188,6 @@ public final class Overrides implements AutoCloseable {
     }
 
     private synchronized void load() {
-        lastReloadSuccessful = false;
         String file = config.perTenantOverrideConfig();
         String text = TenantLimits.read(file);
         if (!text.equals(lastText)) {
@@ -206,32 +199,6 @@ public final class Overrides implements AutoCloseable {
             if (!first) {
                 log.info("{}: loaded the limits of {} tenants", file, tenants.byTenant().size());
             }
-        }
-        lastComplaint = null;
-        lastReloadSuccessful = true;
-    }
-
-    private synchronized void complain(ConfigException e) {
-        if (!e.getMessage().equals(lastComplaint)) {
-            lastComplaint = e.getMessage();
-            for (ConfigProblem problem : e.problems()) {
-                log.error("cannot reload overrides, keeping the previous limits: {}", problem);
-            }
-        }
-    }
-
-    private void keepLoading() {
-        try {
-            while (!closed) {
-                Thread.sleep(config.perTenantOverridePeriod());
-                try {
-                    reload();
-                } catch (RuntimeException e) {
-                    log.error("cannot reload overrides, keeping the previous limits", e);
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt(); // closed
         }
     }
 }

@@ -11,8 +11,10 @@ import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.MutableClock;
@@ -48,7 +50,8 @@ class AuthenticatorTest {
 
     private void startWithIssuer(boolean multitenancy, String more) {
         String auth = "{oidc: {issuer: '%s', audience: tempo, %s}}".formatted(issuer.url(), more);
-        authenticator = Authenticator.start(config(auth), multitenancy, clock);
+        authenticator =
+                Authenticator.start(config(auth), multitenancy, clock, new SimpleMeterRegistry());
     }
 
     private Path write(String secret, Instant expires) throws IOException {
@@ -57,7 +60,12 @@ class AuthenticatorTest {
     }
 
     private void startWithFile(Path file) {
-        authenticator = Authenticator.start(config("{tokens_file: '" + file + "'}"), true, clock);
+        authenticator =
+                Authenticator.start(
+                        config("{tokens_file: '" + file + "'}"),
+                        true,
+                        clock,
+                        new SimpleMeterRegistry());
     }
 
     private Identity accepted(String secret) {
@@ -91,9 +99,52 @@ class AuthenticatorTest {
         assertThat(accepted("first")).isEqualTo(ADA);
 
         write("second", Instant.MAX);
-        Eventually.until("the file is reloaded", authenticator::lastReloadSuccessful);
+        Eventually.passes(
+                "the file is reloaded",
+                () -> assertThat(refused("first")).hasMessage("invalid token"));
+        assertThat(authenticator.lastReloadSuccessful()).isTrue();
         assertThat(accepted("second")).isEqualTo(ADA);
-        assertThat(refused("first")).hasMessage("invalid token");
+    }
+
+    /** The YAML library reads 1,024 characters at a time, and an emoji is two. */
+    @Test
+    void aTokenIsRevokedByAFileWithAnEmojiAtAnyPlace() throws IOException {
+        TokensFile tokens = new TokensFile(write("0", Instant.MAX).toString(), true);
+        for (int i = 1; i < 8; i++) {
+            Path file = write("" + i, Instant.MAX);
+            Files.writeString(
+                    file, "#".repeat(1020 + i) + "\uD83D\uDD11\n" + Files.readString(file));
+            tokens.reload();
+            tokens.reload();
+            assertThat(tokens.find(TokenSecrets.sha256("" + (i - 1)))).isEmpty();
+        }
+    }
+
+    @Test
+    void reloadingGoesOnAfterAFileOnWhichTheYamlLibraryThrows() throws IOException {
+        Path file = write("first", Instant.MAX);
+        startWithFile(file);
+        Files.writeString(file, "tokens: \"\\UFFFFFFFF\"");
+        Eventually.until("the reload fails", () -> !authenticator.lastReloadSuccessful());
+        assertThat(catchThrowable(() -> new TokensFile(file.toString(), true)))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining("not valid YAML");
+
+        Files.writeString(file, "tokens: []");
+        Eventually.passes("the token is revoked", () -> refused("first"));
+    }
+
+    @Test
+    void aHalfWrittenFileRevokesNothing() throws IOException {
+        Path file = write("first", Instant.MAX);
+        TokensFile tokens = new TokensFile(file.toString(), true);
+        Files.writeString(file, "tokens:\n");
+        for (int i = 0; i < 2; i++) {
+            assertThat(catchThrowable(tokens::reload)).hasMessageContaining("write tokens: []");
+        }
+        write("the first line of several", Instant.MAX);
+        tokens.reload();
+        assertThat(tokens.find(TokenSecrets.sha256("first"))).isPresent();
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.tempo.core.overrides;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Limits;
 import io.tempo.core.config.OverridesConfig;
 import io.tempo.core.config.RateStrategy;
@@ -47,7 +48,7 @@ class OverridesTest {
                         + file
                         + "\n  per_tenant_override_period: 0s\n"
                         + String.join("\n", mainKeys);
-        return Overrides.start(ConfigLoader.fromYaml(yaml).overrides(), false);
+        return Overrides.start(ConfigLoader.fromYaml(yaml).overrides(), false, new SimpleMeterRegistry());
     }
 
     @Test
@@ -179,7 +180,7 @@ class OverridesTest {
                                                 Duration.ZERO,
                                                 NO_API,
                                                 false),
-                                        false))
+                                        false, new SimpleMeterRegistry()))
                 .hasMessage("/no/such: there is no such file");
     }
 
@@ -281,7 +282,7 @@ class OverridesTest {
                         Duration.ofMillis(1),
                         NO_API,
                         false);
-        try (Overrides overrides = Overrides.start(config, false)) {
+        try (Overrides overrides = Overrides.start(config, false, new SimpleMeterRegistry())) {
             Files.writeString(file, "overrides: {a: {ingestion: {rate_limit_bytes: 2}}}");
             Eventually.value(
                     "the new limit holds",

@@ -83,7 +83,11 @@ class GateTest {
                         .map(
                                 a ->
                                         // As an issuer may, the file names any tenants.
-                                        Authenticator.start(a, true, Clock.systemUTC()))
+                                        Authenticator.start(
+                                                a,
+                                                true,
+                                                Clock.systemUTC(),
+                                                new SimpleMeterRegistry()))
                         .orElse(null);
         Gate gate =
                 new Gate(

@@ -6,7 +6,6 @@ import org.snakeyaml.engine.v2.common.FlowStyle;
 import org.snakeyaml.engine.v2.common.ScalarStyle;
 import org.snakeyaml.engine.v2.exceptions.Mark;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
@@ -142,7 +141,7 @@ public final class YamlDocument {
         } catch (MarkedYamlEngineException e) {
             Position at = e.getProblemMark().map(this::position).orElse(start);
             throw ConfigException.of(at, "", "not valid YAML: " + e.getProblem());
-        } catch (YamlEngineException e) {
+        } catch (RuntimeException e) { // the library does not wrap all of its failures
             throw ConfigException.of(start, "", "not valid YAML: " + e.getMessage());
         } catch (StackOverflowError e) {
             throw ConfigException.of(start, "", "not valid YAML: nested too deeply");

@@ -12,11 +12,12 @@ import io.tempo.core.storage.UnsupportedConditionException;
 import io.tempo.core.storage.VersionedObject;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * One JSON object per tenant, {@code FOLDER/TENANT/overrides.json}, written conditionally. Stores
@@ -72,17 +73,22 @@ public final class OverridesStore implements AutoCloseable {
         this.folders = hasTraces ? List.of(SHARED_FOLDER, TEMPO_FOLDER) : List.of(TEMPO_FOLDER);
     }
 
-    /** The tenants that may have a document. */
-    Set<TenantId> tenants() throws IOException {
-        Set<TenantId> tenants = new HashSet<>();
+    /** The objects of the tenants that may have a document. */
+    Map<TenantId, List<ObjectInfo>> list() throws IOException {
+        Map<TenantId, List<ObjectInfo>> tenants = new HashMap<>();
         for (String folder : folders) {
             for (ObjectInfo object : objects.list(folder)) {
                 String key = object.key().substring(folder.length());
-                if (key.endsWith(NAME) && object.size() > DELETED.length) {
-                    tenant(key.substring(0, key.length() - NAME.length())).ifPresent(tenants::add);
+                if (key.endsWith(NAME)) {
+                    tenant(key.substring(0, key.length() - NAME.length()))
+                            .ifPresent(
+                                    tenant ->
+                                            tenants.computeIfAbsent(tenant, _ -> new ArrayList<>())
+                                                    .add(object));
                 }
             }
         }
+        tenants.values().removeIf(objects -> objects.getFirst().size() <= DELETED.length);
         return tenants;
     }
 

@@ -1,14 +1,17 @@
 package io.tempo.core.overrides.stored;
 
+import com.google.common.util.concurrent.Striped;
+
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.loader.UserLimits;
 import io.tempo.core.config.schema.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import io.tempo.core.storage.Concurrently;
+import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.tasks.PeriodicTask;
+import io.tempo.core.tasks.Warnings;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -16,11 +19,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 
 /**
  * Polls the stored limits of tenants and applies them to the {@link Overrides} of this process. If
@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class StoredOverrides implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(StoredOverrides.class);
+    private static final int PARALLEL_READS = 32;
 
     private final OverridesStore store;
     private final Overrides overrides;
@@ -37,14 +37,25 @@ public final class StoredOverrides implements AutoCloseable {
     private final Map<TenantId, UserLimits> limits = new ConcurrentHashMap<>();
 
     /**
-     * Held from reading a document until it is in {@link #limits}, so an older document never
-     * replaces a newer one.
+     * Held from reading a tenant's document until it is in {@link #limits}, so an older document
+     * never replaces a newer one.
      */
-    private final Object lock = new Object();
+    private final Striped<Lock> locks = Striped.lock(8 * PARALLEL_READS);
 
-    private final ScheduledExecutorService poller =
-            Executors.newSingleThreadScheduledExecutor(
-                    Thread.ofVirtual().name("overrides-poll").factory());
+    /** What the listing said of each document when it was last read. */
+    private final Map<TenantId, Listed> listed = new ConcurrentHashMap<>();
+
+    private final Warnings warnings = new Warnings(StoredOverrides.class);
+
+    private final PeriodicTask poller;
+
+    /**
+     * The objects of a tenant in a listing.
+     *
+     * @param settled whether two polls have seen them so. Times in a listing are whole seconds, and
+     *     would hide a second write in the same one
+     */
+    private record Listed(List<ObjectInfo> objects, boolean settled) {}
 
     /**
      * Reads nothing before {@link #start}. Closes the store when it is closed.
@@ -58,6 +69,12 @@ public final class StoredOverrides implements AutoCloseable {
         this.defaults = defaults;
         this.failures =
                 metrics.counter("tempo_overrides_user_configurable_overrides_reload_failed_total");
+        this.poller =
+                new PeriodicTask(
+                        "overrides-poll",
+                        "cannot list the stored overrides, keeping the previous limits",
+                        metrics,
+                        this::poll);
     }
 
     /**
@@ -68,43 +85,50 @@ public final class StoredOverrides implements AutoCloseable {
     public void start(Duration interval) throws IOException {
         poll();
         if (interval.isPositive()) {
-            long nanos = interval.toNanos();
-            var _ =
-                    poller.scheduleWithFixedDelay(
-                            this::tryPoll, nanos, nanos, TimeUnit.NANOSECONDS);
+            poller.start(interval);
         }
     }
 
-    private void tryPoll() {
-        try {
-            poll();
-        } catch (IOException | RuntimeException e) {
-            failed("all tenants", e);
-        }
-    }
-
+    /** Reads the documents that a listing shows as changed. */
     void poll() throws IOException {
-        Set<TenantId> tenants = store.tenants();
-        tenants.addAll(limits.keySet());
-        for (TenantId tenant : tenants) {
-            try {
-                synchronized (lock) {
-                    set(tenant, store.read(tenant).limits());
-                }
-            } catch (IOException | IllegalArgumentException e) {
-                failed("tenant " + tenant, e);
-            }
+        Map<TenantId, List<ObjectInfo>> found;
+        try {
+            found = store.list();
+        } catch (IOException e) {
+            failures.increment();
+            throw e;
         }
-        apply();
+        listed.keySet().retainAll(found.keySet());
+        limits.keySet().forEach(tenant -> found.putIfAbsent(tenant, List.of()));
+        found.entrySet()
+                .removeIf(now -> new Listed(now.getValue(), true).equals(listed.get(now.getKey())));
+        Concurrently.forEach(
+                found.keySet(), PARALLEL_READS, tenant -> refresh(tenant, found.get(tenant)));
+        if (!found.isEmpty()) {
+            apply();
+        }
     }
 
-    private void failed(String whose, Exception e) {
-        if (!poller.isShutdown()) {
+    private void refresh(TenantId tenant, List<ObjectInfo> objects) {
+        Lock lock = locks.get(tenant);
+        lock.lock();
+        try {
+            set(tenant, store.read(tenant).limits());
+            listed.compute(
+                    tenant,
+                    (_, before) ->
+                            new Listed(
+                                    objects, before != null && before.objects().equals(objects)));
+        } catch (IOException | IllegalArgumentException e) {
             failures.increment();
-            LOG.warn(
-                    "Cannot read the stored overrides of {}, keeping the previous limits: {}",
-                    whose,
+            warnings.warn(
+                    tenant,
+                    "cannot read the stored overrides of tenant {}, keeping the previous limits:"
+                            + " {}",
+                    tenant,
                     e.getMessage());
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -113,9 +137,7 @@ public final class StoredOverrides implements AutoCloseable {
     }
 
     private void apply() {
-        synchronized (lock) {
-            overrides.overlay(limits, defaults);
-        }
+        overrides.overlay(limits, defaults);
     }
 
     OverridesStore.Stored read(TenantId tenant) throws IOException {
@@ -125,11 +147,15 @@ public final class StoredOverrides implements AutoCloseable {
     /** As {@link OverridesStore#write}; the change is in effect in this process on return. */
     String write(TenantId tenant, OverridesStore.Stored before, Optional<UserLimits> document)
             throws IOException {
-        synchronized (lock) {
+        Lock lock = locks.get(tenant);
+        lock.lock();
+        try {
             String etag = store.write(tenant, before, document);
             set(tenant, document);
             apply();
             return etag;
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -150,7 +176,7 @@ public final class StoredOverrides implements AutoCloseable {
 
     @Override
     public void close() {
-        poller.shutdownNow();
+        poller.close();
         store.close();
     }
 }

@@ -12,6 +12,7 @@ import io.tempo.core.overrides.Overrides;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.PreconditionFailedException;
+import io.tempo.core.testing.FaultyObjectStore;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 final class StoredOverridesTest {
 
@@ -47,15 +49,20 @@ final class StoredOverridesTest {
     }
 
     private Node start(boolean hasTraces) throws IOException {
+        return start(objects(), hasTraces);
+    }
+
+    private Node start(ObjectStore objects, boolean hasTraces) throws IOException {
         Path runtime = folder.resolve("runtime.yaml");
         Files.writeString(runtime, "overrides: {shop: {forwarders: [file]}}");
         LoadedConfig loaded =
                 ConfigLoader.loadYaml(
                         "test", "overrides: {per_tenant_override_config: '" + runtime + "'}");
-        Overrides overrides = Overrides.start(loaded.config().overrides(), false);
+        Overrides overrides =
+                Overrides.start(loaded.config().overrides(), false, new SimpleMeterRegistry());
         StoredOverrides stored =
                 new StoredOverrides(
-                        new OverridesStore(objects(), hasTraces, true),
+                        new OverridesStore(objects, hasTraces, true),
                         overrides,
                         loaded.effective().defaultLimits(),
                         metrics);
@@ -106,6 +113,25 @@ final class StoredOverridesTest {
         writer.write(Optional.empty());
         other.stored.poll();
         assertThat(other.forwarders()).containsExactly("file");
+    }
+
+    @Test
+    void aPollReadsOnlyTheDocumentsThatHaveChanged() throws IOException {
+        for (int i = 0; i < 100; i++) {
+            put("overrides/t" + i + "/overrides.json", "{\"forwarders\": [\"old\"]}");
+        }
+        FaultyObjectStore objects = new FaultyObjectStore(objects());
+        Node node = start(objects, false);
+        node.stored.poll();
+        assertThat(node.stored.documents()).hasSize(100);
+
+        List<String> read = new CopyOnWriteArrayList<>();
+        objects.failWhen((_, key) -> read.add(key));
+        put("overrides/t7/overrides.json", "{\"forwarders\": [\"newer\"]}");
+        node.stored.poll();
+        assertThat(read).containsExactly("overrides/", "overrides/t7/overrides.json");
+        assertThat(node.overrides.forTenant(new TenantId("t7")).forwarders())
+                .containsExactly("newer");
     }
 
     @Test

@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
-import io.tempo.core.storage.ThreadPools;
+import io.tempo.core.tasks.PeriodicTask;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,10 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
@@ -53,7 +49,7 @@ public final class BlockListPoller implements AutoCloseable {
     private final Clock clock;
     private final PollMetrics metrics;
     private final TenantPoll tenantPoll;
-    private ScheduledExecutorService scheduler;
+    private final PeriodicTask task;
     private PollAges ages;
     private volatile boolean polledOnce;
     private volatile boolean closed;
@@ -82,6 +78,12 @@ public final class BlockListPoller implements AutoCloseable {
         this.metrics = new PollMetrics(registry, clock);
         this.tenantPoll = new TenantPoll(store, list, settings, clock, metrics);
         this.ages = PollAges.none(settings.interval());
+        this.task =
+                new PeriodicTask(
+                        "blocklist-poller",
+                        "polling the block list failed, keeping the previous list",
+                        registry,
+                        this::poll);
         list.aged(ages);
         list.refreshedBy(this::refresh);
     }
@@ -92,28 +94,10 @@ public final class BlockListPoller implements AutoCloseable {
     }
 
     /** Polls once, now, and then again and again on a thread of its own. */
-    public synchronized void start() {
-        pollAndReport();
-        scheduler =
-                Executors.newSingleThreadScheduledExecutor(
-                        Thread.ofPlatform().daemon().name("blocklist-poller").factory());
-        scheduleNext(scheduler);
-    }
-
-    private void scheduleNext(ScheduledExecutorService on) {
-        boolean soon = failures > 0 && RETRY.compareTo(settings.interval()) < 0;
-        Duration delay = soon ? RETRY : settings.interval();
-        try {
-            on.schedule(
-                    () -> {
-                        pollAndReport();
-                        scheduleNext(on);
-                    },
-                    delay.toMillis(),
-                    TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException closed) {
-            LOG.debug("block list polling has stopped", closed);
-        }
+    public void start() {
+        task.runOnce();
+        Duration interval = settings.interval();
+        task.start(() -> failures > 0 && RETRY.compareTo(interval) < 0 ? RETRY : interval);
     }
 
     /**
@@ -127,18 +111,6 @@ public final class BlockListPoller implements AutoCloseable {
         return Optional.of(
                 "the list of blocks in object storage is %s: %s"
                         .formatted(polledOnce ? "out of date" : "not known", lastFailure));
-    }
-
-    private void pollAndReport() {
-        try {
-            poll();
-        } catch (IOException | RuntimeException | Error e) {
-            if (closed) {
-                LOG.debug("a poll of the block list was cancelled", e);
-                return;
-            }
-            LOG.error("polling the block list failed, keeping the previous list: {}", e.getMessage(), e);
-        }
     }
 
     /**
@@ -249,11 +221,6 @@ public final class BlockListPoller implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        ScheduledExecutorService running = scheduler;
-        if (running == null) {
-            return;
-        }
-        running.shutdownNow();
-        ThreadPools.awaitEnd(running, LOG, "a poll of the block list");
+        task.close();
     }
 }

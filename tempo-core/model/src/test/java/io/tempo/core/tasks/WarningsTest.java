@@ -1,4 +1,4 @@
-package io.tempo.distributor;
+package io.tempo.core.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.tempo.distributor;
+package io.tempo.core.tasks;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * Logs warnings that clients cause: in each minute one per subject, and of a bounded number of
- * subjects, since an overload refuses all tenants at once. Thread-safe.
+ * Logs warnings that could recur with every request: in each minute one per subject, and of a
+ * bounded number of subjects, since an overload affects all tenants at once. Thread-safe.
  */
 public final class Warnings {
 
@@ -43,7 +43,7 @@ public final class Warnings {
         if (number > MAX_SUBJECTS) {
             log.warn(
                     "more than {} different warnings in a minute; the others are not logged, see"
-                            + " /status/ingest and /metrics",
+                            + " /status and /metrics",
                     MAX_SUBJECTS);
         } else if (number > 0) {
             log.warn(format + " (logged at most once a minute)", arguments);

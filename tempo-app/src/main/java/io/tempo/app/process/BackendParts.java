@@ -5,6 +5,7 @@ import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.redaction.RedactionApi;
 import io.tempo.backend.redaction.RedactionService;
 import io.tempo.backend.scheduler.BackendScheduler;
+import io.tempo.backend.scheduler.SchedulerContext;
 import io.tempo.backend.worker.BackendWorker;
 import io.tempo.backend.worker.BlockRewriter;
 import io.tempo.backend.worker.OthersLoad;
@@ -38,15 +39,16 @@ final class BlockCare {
             RecentSpans recent) {
         BackendScheduler scheduler =
                 new BackendScheduler(
-                        shell.config(),
+                        SchedulerContext.of(
+                                shell.config(),
+                                shell.tenants()::compactionPolicy,
+                                store,
+                                blocks,
+                                recent,
+                                shell.clock(),
+                                shell.metrics()),
                         name(),
-                        store,
-                        blocks,
-                        poller::pollForNewBlocks,
-                        shell.tenants()::compactionPolicy,
-                        recent,
-                        shell.clock(),
-                        shell.metrics());
+                        poller::pollForNewBlocks);
         scheduler.register(shell.http());
         new RedactionApi(scheduler.redactions())
                 .register(shell.http(), shell.config().httpApiPrefix());

@@ -1,0 +1,2 @@
+/** Background work and repeated failures: periodic tasks, and warnings with a rate limit. */
+package io.tempo.core.tasks;
