@@ -51,17 +51,17 @@ final class AllInOne implements Composition {
                 peers
                         ? new PeerParts(shell, settings, backend, poller)
                         : new SingleProcessParts(shell, settings, backend);
-        scheduler = BlockCare.scheduler(shell, store, blocks, poller, recent.recentSpans());
+        scheduler = BackendParts.scheduler(shell, store, blocks, poller, recent.recentSpans());
         scheduler.start();
         if (!peers) {
             shell.serving(
                     "second-writer-check",
-                    new SecondWriterCheck(store.objects(), BlockCare.name(), scheduler::isActive));
+                    new SecondWriterCheck(store.objects(), BackendParts.name(), scheduler::isActive));
         }
         // The next start does what the worker has begun: this end must not wait for it.
         shell.intake(
                         "backend-worker",
-                        BlockCare.worker(shell, store, scheduler, Duration.ZERO))
+                        BackendParts.worker(shell, store, scheduler, Duration.ZERO))
                 .start();
         DownscaleHooks.add(shell);
         intake = new Intake(shell);

@@ -18,9 +18,9 @@ import io.tempo.core.storage.blocks.BlockStore;
 import java.time.Duration;
 
 /** Creates the scheduler and the workers for compaction, retention and redaction. */
-final class BlockCare {
+final class BackendParts {
 
-    private BlockCare() {}
+    private BackendParts() {}
 
     /** A name that is unique to this process. */
     static String name() {

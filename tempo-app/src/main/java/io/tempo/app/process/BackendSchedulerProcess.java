@@ -32,7 +32,7 @@ final class BackendSchedulerProcess implements Composition {
                         blocks,
                         true,
                         () -> scheduler != null && scheduler.isActive());
-        scheduler = BlockCare.scheduler(shell, store, blocks, poller, recentSpans(shell, store));
+        scheduler = BackendParts.scheduler(shell, store, blocks, poller, recentSpans(shell, store));
         shell.grpc(server -> SchedulerServer.register(server, scheduler, scheduler::isActive));
         shell.listen();
         scheduler.start();

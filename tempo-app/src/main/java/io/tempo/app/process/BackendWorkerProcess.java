@@ -26,7 +26,7 @@ final class BackendWorkerProcess implements Composition {
                                 shell.internalToken()));
         shell.listen();
         BackendWorker worker =
-                BlockCare.worker(
+                BackendParts.worker(
                         shell, store, scheduler, config.backendWorker().finishOnShutdownTimeout());
         shell.intake("backend-worker", worker, worker::unreadyReason);
         worker.start();

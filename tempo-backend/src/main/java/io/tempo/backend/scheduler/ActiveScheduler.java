@@ -39,6 +39,7 @@ final class ActiveScheduler {
     /** Older no-compact flags were left behind by a crashed block-builder. */
     private static final Duration FLAGS_COUNT = Duration.ofDays(1);
 
+    private final JobLock jobLock = new JobLock();
     private final Ledger ledger;
     private final SchedulerContext context;
     private final FinishedJobs finished;
@@ -60,11 +61,11 @@ final class ActiveScheduler {
             SchedulerContext context,
             FinishedJobs finished,
             LocalRedactions local,
-            BackendScheduler.Refresh refresh) {
+            BlockListRefresh refresh) {
         this.ledger = ledger;
         this.context = context;
         this.finished = finished;
-        this.expired = new ExpiredBlocks(ledger, context, this);
+        this.expired = new ExpiredBlocks(ledger, context, jobLock);
         this.committer = new Committer(ledger, context, expired);
         this.holds = new RetentionHolds(ledger, context);
         this.merges = new MergeQueue(context, holds);
@@ -78,7 +79,7 @@ final class ActiveScheduler {
                                 local,
                                 new OtherProcesses(ledger, context),
                                 refresh,
-                                this));
+                                jobLock));
         this.retention = new Retention(ledger, context, expired, holds, redactions);
         this.disk = new DiskSpace(ledger, context, expired);
         this.since = context.time().nanos();
@@ -104,25 +105,27 @@ final class ActiveScheduler {
      *
      * @throws IOException if the assignment cannot be stored
      */
-    synchronized Optional<BlockJob> next(String worker) throws IOException {
-        if (!ready) {
+    Optional<BlockJob> next(String worker) throws IOException {
+        synchronized (jobLock) {
+            if (!ready) {
+                return Optional.empty();
+            }
+            Optional<BlockJob> redaction = nextRedaction(worker);
+            if (redaction.isPresent()) {
+                return redaction;
+            }
+            for (MergeQueue.Merge merge = merges.next(ledger.state());
+                    merge != null;
+                    merge = merges.next(ledger.state())) {
+                if (disk.hasRoomFor(context.sizes().of(merge.inputs()))
+                        && isFree(merge.tenant(), merge.inputs(), JobKind.COMPACTION)) {
+                    return Optional.of(begin(merge, worker));
+                }
+                context.metrics().dropped(merge.tenant(), merge.kind());
+            }
+            context.metrics().notFound(worker);
             return Optional.empty();
         }
-        Optional<BlockJob> redaction = nextRedaction(worker);
-        if (redaction.isPresent()) {
-            return redaction;
-        }
-        for (MergeQueue.Merge merge = merges.next(ledger.state());
-                merge != null;
-                merge = merges.next(ledger.state())) {
-            if (disk.hasRoomFor(RetentionPlan.bytes(merge.inputs()))
-                    && isFree(merge.tenant(), merge.inputs(), JobKind.COMPACTION)) {
-                return Optional.of(begin(merge, worker));
-            }
-            context.metrics().dropped(merge.tenant(), merge.kind());
-        }
-        context.metrics().notFound(worker);
-        return Optional.empty();
     }
 
     private Optional<BlockJob> nextRedaction(String worker) throws IOException {
@@ -220,7 +223,7 @@ final class ActiveScheduler {
     /** As {@link JobSource#report}. */
     boolean report(UUID id, BlockJobResult result) throws IOException {
         Optional<Commit> commit = Optional.empty();
-        synchronized (this) {
+        synchronized (jobLock) {
             RunningJob job = ledger.state().job(id).orElse(null);
             if (job == null) {
                 return ledger.state().hasCommit(id) || finished.hasSucceeded(id);
@@ -441,16 +444,22 @@ final class ActiveScheduler {
         return SchedulerStatusPage.of(context, ledger.state(), finished, expired, holds);
     }
 
-    private synchronized void giveUpLostJobs() throws IOException {
-        Instant oldest = context.time().now().minus(context.settings().deadJobTimeout());
-        for (RunningJob job : ledger.state().jobs()) {
-            if (context.time().hasPassed(SILENCE, heartbeatNanos.getOrDefault(job.id(), since))) {
-                fail(job, job.inputs(), "worker " + job.worker() + " stopped sending heartbeats");
-            } else if (job.began().isBefore(oldest)) {
-                fail(
-                        job,
-                        job.inputs(),
-                        "it took longer than backend_scheduler.work.dead_job_timeout");
+    private void giveUpLostJobs() throws IOException {
+        synchronized (jobLock) {
+            Instant oldest = context.time().now().minus(context.settings().deadJobTimeout());
+            for (RunningJob job : ledger.state().jobs()) {
+                if (context.time()
+                        .hasPassed(SILENCE, heartbeatNanos.getOrDefault(job.id(), since))) {
+                    fail(
+                            job,
+                            job.inputs(),
+                            "worker " + job.worker() + " stopped sending heartbeats");
+                } else if (job.began().isBefore(oldest)) {
+                    fail(
+                            job,
+                            job.inputs(),
+                            "it took longer than backend_scheduler.work.dead_job_timeout");
+                }
             }
         }
     }

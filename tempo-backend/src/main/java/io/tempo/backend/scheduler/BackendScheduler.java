@@ -52,7 +52,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                     + TempoScheduler.STATE;
 
     private final SchedulerContext context;
-    private final Refresh refresh;
+    private final BlockListRefresh refresh;
     private final SharedState shared;
     private final Redactions.State state = new StateAccess();
     private final LocalRedactions local;
@@ -75,19 +75,13 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     /** When this process last reported to the lease holder. */
     private Instant reportedAt = Instant.MIN;
 
-    /** Brings the list of blocks up to date. */
-    @FunctionalInterface
-    public interface Refresh {
-        void run() throws IOException;
-    }
-
     /**
      * Creates a scheduler, which is idle until it is {@linkplain #start started}.
      *
      * @param name of this process in logs and on the status page
      * @param refresh polls the blocks at once, and marks the lists of failing tenants as incomplete
      */
-    public BackendScheduler(SchedulerContext context, String name, Refresh refresh) {
+    public BackendScheduler(SchedulerContext context, String name, BlockListRefresh refresh) {
         this.context = context;
         this.refresh = refresh;
         this.shared =

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -151,13 +152,15 @@ final class DiskSpace {
         for (TenantId tenant : context.blocks().tenants()) {
             CompactionPolicy policy = context.policy().apply(tenant);
             if (!policy.disabled() && policy.retention().yieldsToFullDisk()) {
-                all.addAll(expired.withLive(tenant));
+                Collection<BlockMeta> blocks = expired.withLive(tenant);
+                context.sizes().measure(tenant, blocks);
+                all.addAll(blocks);
             }
         }
         List<BlockMeta> byAge = RetentionPlan.oldestFirst(all);
         int older = byAge.size();
         for (long kept = 0; older > 0 && kept < reserved; older--) {
-            kept += RetentionPlan.bytes(byAge.get(older - 1));
+            kept += context.sizes().of(byAge.get(older - 1));
         }
         Instant newest = context.time().now().minus(context.settings().linked());
         return byAge.subList(0, older).stream().filter(b -> b.endTime().isBefore(newest)).toList();

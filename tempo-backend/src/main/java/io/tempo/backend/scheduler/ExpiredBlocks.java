@@ -41,7 +41,7 @@ final class ExpiredBlocks {
     private final Ledger ledger;
     private final SchedulerContext context;
     private final BlockStore store;
-    private final Object jobLock;
+    private final JobLock jobLock;
 
     /** The markers of compacted blocks; empty for a block that has none. */
     private final Map<TenantId, Map<UUID, Optional<Expiry>>> markers = new ConcurrentHashMap<>();
@@ -62,12 +62,8 @@ final class ExpiredBlocks {
         }
     }
 
-    /**
-     * Has read no marker yet.
-     *
-     * @param jobLock held while jobs begin and end
-     */
-    ExpiredBlocks(Ledger ledger, SchedulerContext context, Object jobLock) {
+    /** Has read no marker yet. */
+    ExpiredBlocks(Ledger ledger, SchedulerContext context, JobLock jobLock) {
         this.ledger = ledger;
         this.context = context;
         this.store = context.store();

@@ -28,7 +28,7 @@ final class LocalRedactions {
     static final String KEY = "processes";
 
     private final SchedulerContext context;
-    private final BackendScheduler.Refresh refresh;
+    private final BlockListRefresh refresh;
     private final Map<UUID, Progress> progress = new HashMap<>();
 
     /**
@@ -68,7 +68,7 @@ final class LocalRedactions {
         Instant refreshed;
     }
 
-    LocalRedactions(SchedulerContext context, BackendScheduler.Refresh refresh) {
+    LocalRedactions(SchedulerContext context, BlockListRefresh refresh) {
         this.context = context;
         this.refresh = refresh;
     }

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * The open redactions: hands out their jobs, takes the results, and begins and ends their
  * {@linkplain RedactionRun runs}. {@link #maintain} is for one thread; the rest is thread-safe.
  */
-final class RedactionQueue {
+final class RedactionQueue implements OpenRedactions {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedactionQueue.class);
 
@@ -82,13 +82,13 @@ final class RedactionQueue {
         }
     }
 
-    /** Whether traces of the tenant are being removed. */
-    boolean isOpen(TenantId tenant) {
+    @Override
+    public boolean isOpen(TenantId tenant) {
         return removals(tenant).findAny().isPresent();
     }
 
-    /** Whether restoring a block cannot bring back traces that were reported as removed. */
-    boolean allowsRestoring(TenantId tenant, UUID block) {
+    @Override
+    public boolean allowsRestoring(TenantId tenant, UUID block) {
         return removals(tenant)
                 .filter(redaction -> redaction.rewritten() != null)
                 .map(redaction -> runs.get(redaction.id()))

@@ -79,8 +79,8 @@ final class RedactionRun {
             BlockDeleter deleter,
             LocalRedactions local,
             OtherProcesses others,
-            BackendScheduler.Refresh refresh,
-            Object jobLock) {}
+            BlockListRefresh refresh,
+            JobLock jobLock) {}
 
     RedactionRun(Parts parts, Redaction redaction, TraceSelector traces) {
         this.parts = parts;

@@ -35,7 +35,7 @@ final class Retention {
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
     private final RetentionHolds holds;
-    private final RedactionQueue redactions;
+    private final OpenRedactions redactions;
     private final BlockMarker marker;
     private final BlockDeleter deleter;
     private final Orphans orphans;
@@ -51,7 +51,7 @@ final class Retention {
             SchedulerContext context,
             ExpiredBlocks expired,
             RetentionHolds holds,
-            RedactionQueue redactions) {
+            OpenRedactions redactions) {
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;
@@ -81,6 +81,7 @@ final class Retention {
         RetentionPlan plan =
                 new RetentionPlan(
                         tenants,
+                        context.sizes(),
                         context.settings().maxBytes(),
                         ledger.state().retention().since(),
                         now,
@@ -109,22 +110,32 @@ final class Retention {
         }
     }
 
-    /** The tenants of the store; adds those whose markers cannot be read to {@code unreadable}. */
+    /**
+     * The tenants of the store; adds those whose markers or sizes cannot be read to {@code
+     * unreadable}.
+     */
     private List<RetentionPlan.Tenant> tenants(Set<TenantId> unreadable) throws IOException {
         List<RetentionPlan.Tenant> tenants = new ArrayList<>();
         for (TenantId tenant : context.store().tenants()) {
             TenantBlocks blocks = context.blocks().blocks(tenant);
+            CompactionPolicy policy = context.policy().apply(tenant);
             List<Expired> restorable = List.of();
             try {
                 restorable = expired.of(tenant, blocks);
+                if (context.settings().maxBytes() > 0 || policy.retention().maxBytes() > 0) {
+                    context.sizes().measure(tenant, expired.withLive(tenant));
+                }
             } catch (IOException e) {
                 unreadable.add(tenant);
                 context.metrics().retentionErrors.increment();
-                LOG.warn("cannot read the expired blocks of tenant {}: {}", tenant, e.getMessage());
+                LOG.warn(
+                        "cannot read the expired blocks or the sizes of tenant {}: {}",
+                        tenant,
+                        e.getMessage());
             }
-            CompactionPolicy policy = context.policy().apply(tenant);
             tenants.add(new RetentionPlan.Tenant(tenant, policy, blocks.live(), restorable));
         }
+        context.sizes().retain(tenants.stream().map(RetentionPlan.Tenant::id).toList());
         return tenants;
     }
 
@@ -212,7 +223,7 @@ final class Retention {
                             .forEach(block -> held.add(block.meta()));
                 }
             }
-            context.metrics().held(tenant, cause, held, remaining);
+            context.metrics().held(tenant, cause, held, context.sizes().of(held), remaining);
         }
     }
 
@@ -236,8 +247,8 @@ final class Retention {
         }
     }
 
-    private static String bytes(Collection<BlockMeta> blocks) {
-        return "%,d".formatted(RetentionPlan.bytes(blocks));
+    private String bytes(Collection<BlockMeta> blocks) {
+        return "%,d".formatted(context.sizes().of(blocks));
     }
 
     private void delete(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {

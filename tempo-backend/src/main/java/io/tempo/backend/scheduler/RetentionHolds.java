@@ -34,7 +34,7 @@ final class RetentionHolds {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionHolds.class);
 
     /** The share of a tenant's bytes from which an expiry is held. */
-    private static final double MUCH = 0.1;
+    private static final double BULK_SHARE = 0.1;
 
     /** A longer outage cannot be told from a clock that is ahead. */
     private static final Duration SHORT_OUTAGE = Duration.ofMinutes(15);
@@ -183,8 +183,8 @@ final class RetentionHolds {
             Instant trusted = changed ? Instant.EPOCH : before.lastPass();
             List<BlockMeta> affected =
                     affected(tenant, plan, trusted, clockIsSteady ? now : trusted);
-            double much = first ? 0 : MUCH * RetentionPlan.bytes(tenant.live());
-            if (RetentionPlan.bytes(affected) > much || isIncomplete(tenant.id())) {
+            double bulk = first ? 0 : BULK_SHARE * context.sizes().of(tenant.live());
+            if (context.sizes().of(affected) > bulk || isIncomplete(tenant.id())) {
                 Cause cause = changed ? Cause.POLICY : Cause.CLOCK;
                 String detail =
                         change.orElseGet(
@@ -278,7 +278,7 @@ final class RetentionHolds {
                     affected.size(),
                     tenant.live().size(),
                     tenant.id(),
-                    "%,d".formatted(RetentionPlan.bytes(affected)),
+                    "%,d".formatted(context.sizes().of(affected)),
                     detail,
                     GoDuration.format(context.settings().bulkDeleteDelay()));
         }

@@ -2,7 +2,6 @@ package io.tempo.backend.scheduler;
 
 import io.tempo.backend.scheduler.ExpiredBlocks.Expired;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.block.BlockSpec;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
 
@@ -24,6 +23,7 @@ import java.util.UUID;
 final class RetentionPlan {
 
     private final Map<UUID, String> reasons = new HashMap<>();
+    private final BlockSizes sizes;
 
     /** The policy and the blocks of a tenant. */
     record Tenant(
@@ -47,10 +47,12 @@ final class RetentionPlan {
      */
     RetentionPlan(
             List<Tenant> tenants,
+            BlockSizes sizes,
             long maxBytes,
             Instant since,
             Instant now,
             boolean clockIsSteady) {
+        this.sizes = sizes;
         List<BlockMeta> keptOfAll = new ArrayList<>();
         for (Tenant tenant : tenants) {
             if (tenant.policy().disabled()) {
@@ -84,7 +86,7 @@ final class RetentionPlan {
 
     /** Rejects the oldest blocks until the rest fits, and returns the rest. */
     private List<BlockMeta> limit(List<BlockMeta> blocks, long maxBytes, String key) {
-        long excess = bytes(blocks) - maxBytes;
+        long excess = sizes.of(blocks) - maxBytes;
         if (maxBytes == 0 || excess <= 0) {
             return blocks;
         }
@@ -93,7 +95,7 @@ final class RetentionPlan {
         int next = 0;
         for (; excess > 0; next++) {
             reasons.put(byAge.get(next).blockId(), reason);
-            excess -= bytes(byAge.get(next));
+            excess -= sizes.of(byAge.get(next));
         }
         return byAge.subList(next, byAge.size());
     }
@@ -112,14 +114,5 @@ final class RetentionPlan {
         return blocks.stream()
                 .sorted(Comparator.comparing(BlockMeta::endTime).thenComparing(BlockMeta::blockId))
                 .toList();
-    }
-
-    static long bytes(Collection<BlockMeta> blocks) {
-        return blocks.stream().mapToLong(RetentionPlan::bytes).sum();
-    }
-
-    /** The approximate size of a block in the store, with its bloom filters. */
-    static long bytes(BlockMeta block) {
-        return block.size() + (long) block.bloomShardCount() * BlockSpec.DEFAULT_BLOOM_SHARD_BYTES;
     }
 }

@@ -113,10 +113,15 @@ final class SchedulerMetrics {
     }
 
     /** The blocks of a tenant whose deletion is delayed, and the time until the last one goes. */
-    void held(TenantId tenant, RetentionState.Cause cause, List<BlockMeta> blocks, Duration left) {
+    void held(
+            TenantId tenant,
+            RetentionState.Cause cause,
+            List<BlockMeta> blocks,
+            long bytes,
+            Duration left) {
         String name = "tempodb_retention_held_";
         gauge(name + "blocks", tenant, "cause", cause.label()).set(blocks.size());
-        gauge(name + "bytes", tenant, "cause", cause.label()).set(RetentionPlan.bytes(blocks));
+        gauge(name + "bytes", tenant, "cause", cause.label()).set(bytes);
         gauge(name + "remaining_seconds", tenant, "cause", cause.label()).set(left.toSeconds());
     }
 

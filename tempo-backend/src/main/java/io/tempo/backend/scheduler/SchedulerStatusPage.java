@@ -94,7 +94,7 @@ final class SchedulerStatusPage {
                             table.row(
                                     tenant,
                                     number(blocks.size()),
-                                    number(RetentionPlan.bytes(blocks)),
+                                    number(context.sizes().of(blocks)),
                                     ago(RetentionPlan.oldestFirst(blocks).getLast().endTime()),
                                     retention.isHeld(expiry.hold()) ? "delayed" : "scheduled",
                                     expiry.reason()));

@@ -83,7 +83,7 @@ class RetentionMistakesTest {
         return Stream.of(
                 TYPO,
                 Simulation.keep(
-                        new RetentionPolicy(Duration.ZERO, "key", List.of(), 150_000, false)));
+                        new RetentionPolicy(Duration.ZERO, "key", List.of(), 25_000, false)));
     }
 
     @ParameterizedTest
@@ -158,7 +158,7 @@ class RetentionMistakesTest {
 
     @Test
     void aMistakeInOneTenantDelaysTheDeletionsThatItCausesInOthers() throws IOException {
-        world = new Simulation("backend_worker: {compaction: {max_bytes: 400KB}}");
+        world = new Simulation("backend_worker: {compaction: {max_bytes: 65KB}}");
         TenantId archive = new TenantId("archive");
         CompactionPolicy untouched = new CompactionPolicy(true, Duration.ZERO, RIGHT.retention());
         world.policies.put(archive, untouched);
@@ -182,7 +182,7 @@ class RetentionMistakesTest {
         long bytes = 0;
         for (int day = 1; day <= 12; day++) {
             Instant end = world.clock.instant().minus(DAY.multipliedBy(day));
-            bytes += RetentionPlan.bytes(world.block(end, day));
+            bytes += world.storedBytes(world.block(end, day));
         }
         restart(
                 Simulation.keep(

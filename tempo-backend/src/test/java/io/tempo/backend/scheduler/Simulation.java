@@ -18,6 +18,7 @@ import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -84,6 +85,12 @@ final class Simulation {
         passed = passed.plus(time);
     }
 
+    /** The bytes of a block's files, as a listing of the store has them. */
+    long storedBytes(BlockMeta block) throws IOException {
+        String folder = block.tenantId() + "/" + block.blockId() + "/";
+        return objects.list(folder).stream().mapToLong(ObjectInfo::size).sum();
+    }
+
     /** A process with a scheduler, a worker and a block list. */
     final class Server {
         final String name;
@@ -111,6 +118,7 @@ final class Simulation {
                                     tenant -> policies.getOrDefault(tenant, KEEP),
                                     store,
                                     list,
+                                    new BlockSizes(store.objects()),
                                     new Time(clock, () -> passed.toNanos()),
                                     new SchedulerMetrics(metrics),
                                     recent,

@@ -38,7 +38,7 @@ class SizeRetentionTest {
 
     @Test
     void theOldestBlocksOfATenantGo() throws IOException {
-        long size = RetentionPlan.bytes(blocks(4));
+        long size = world.storedBytes(blocks(4));
         world.policies.put(Simulation.TENANT, policy(2 * size + size / 2, false));
         world.new Server("a").turn();
 
@@ -46,8 +46,30 @@ class SizeRetentionTest {
     }
 
     @Test
+    void blocksThatFitExactlyAreKept() throws IOException {
+        for (int count : new int[] {3, 70}) {
+            Simulation small = new Simulation("");
+            long bytes = 0;
+            for (int span = 1; span <= count; span++) {
+                small.pass(HOUR);
+                bytes += small.storedBytes(small.block(span));
+            }
+            small.policies.put(Simulation.TENANT, policy(bytes, false));
+            Simulation.Server server = small.new Server("a");
+            server.turn();
+            assertThat(small.live()).hasSize(count);
+
+            small.policies.put(Simulation.TENANT, policy(bytes - 1, false));
+            server.turn();
+            assertThat(small.live()).hasSize(count - 1);
+        }
+    }
+
+    @Test
     void theOldestBlocksOfAllGo() throws IOException {
-        Simulation small = new Simulation("backend_worker: {compaction: {max_bytes: 300KB}}");
+        long limit = world.storedBytes(blocks(1)) * 5 / 2;
+        Simulation small =
+                new Simulation("backend_worker: {compaction: {max_bytes: %dB}}".formatted(limit));
         for (int span = 1; span <= 4; span++) {
             small.pass(HOUR);
             small.block(span);
@@ -57,11 +79,11 @@ class SizeRetentionTest {
         assertThat(small.spans()).containsExactly(3L, 4L);
     }
 
-    /** On a disk of 1 MB, of which 200 kB are to be free. */
+    /** On a disk of 100 kB, of which 32 kB are to be free. */
     private static Simulation onSmallDisk(boolean mayTakeAll) throws IOException {
         Simulation small =
                 new Simulation(
-                        "live_store: {max_block_bytes: 50000, complete_block_concurrency: 2}");
+                        "live_store: {max_block_bytes: 8000, complete_block_concurrency: 2}");
         small.policies.put(Simulation.TENANT, policy(0, mayTakeAll));
         for (int span = 1; span <= 5; span++) {
             small.pass(HOUR);
@@ -70,20 +92,20 @@ class SizeRetentionTest {
         return small;
     }
 
-    private static final int MB = 1_000_000;
+    private static final int DISK_BYTES = 100_000;
 
     @Test
     void aFullDiskTakesBackWhatMergesLeftAndThenTheOldestBlocks() throws IOException {
         Simulation small = onSmallDisk(true);
-        small.room = new Disk.Room(MB, MB);
+        small.room = new Disk.Room(DISK_BYTES, DISK_BYTES);
         Simulation.Server server = small.new Server("a");
         BlockMeta input = small.block(6);
         server.turn();
         assertThat(server.workAll()).isEqualTo(1);
         String folder = "tenant/" + input.blockId() + "/";
         small.pass(Duration.ofMinutes(1));
-        long[] capacity = {used(small) + 200_000};
-        small.disk = () -> new Disk.Room(MB, capacity[0] - used(small));
+        long[] capacity = {used(small) + 32_000};
+        small.disk = () -> new Disk.Room(DISK_BYTES, capacity[0] - used(small));
         server.scheduler.watchDisk();
         assertThat(small.objects.list(folder)).isNotEmpty();
 
@@ -92,7 +114,7 @@ class SizeRetentionTest {
         assertThat(small.objects.list(folder)).isEmpty();
         assertThat(small.spans()).containsExactly(1L, 2L, 3L, 4L, 5L, 6L);
 
-        capacity[0] = used(small) + 199_999;
+        capacity[0] = used(small) + 31_999;
         server.scheduler.watchDisk();
         assertThat(small.spans()).containsExactly(2L, 3L, 4L, 5L, 6L);
 
@@ -102,9 +124,8 @@ class SizeRetentionTest {
         assertThat(small.spans()).as("as much as is to be free").containsExactly(4L, 5L, 6L);
     }
 
-    /** Magnified, so that a block takes about as much as {@link RetentionPlan#bytes} estimates. */
     private static long used(Simulation simulation) throws IOException {
-        return 6 * simulation.objects.list("").stream().mapToLong(ObjectInfo::size).sum();
+        return simulation.objects.list("").stream().mapToLong(ObjectInfo::size).sum();
     }
 
     @Test
@@ -116,22 +137,22 @@ class SizeRetentionTest {
         }
         Simulation.Server server = small.new Server("a");
         server.turn();
-        small.room = new Disk.Room(MB, 1000);
+        small.room = new Disk.Room(DISK_BYTES, 1000);
         for (int i = 0; i < 9; i++) {
             server.scheduler.watchDisk();
             small.pass(Duration.ofMinutes(1));
         }
         assertThat(small.live()).hasSize(7);
 
-        long capacity = used(small) + 100_000; // the snapshot is gone
-        small.disk = () -> new Disk.Room(MB, capacity - used(small));
+        long capacity = used(small) + 16_000; // the snapshot is gone
+        small.disk = () -> new Disk.Room(DISK_BYTES, capacity - used(small));
         server.scheduler.watchDisk();
         assertThat(small.live()).hasSize(5);
     }
 
     @Test
     void aTenantThatMayNotBeDeletedFromCostsOthersNothing() throws IOException {
-        Simulation small = new Simulation("backend_worker: {compaction: {max_bytes: 300KB}}");
+        Simulation small = new Simulation("backend_worker: {compaction: {max_bytes: 50KB}}");
         TenantId frozen = new TenantId("frozen");
         small.policies.put(frozen, new CompactionPolicy(true, HOUR, Simulation.KEEP.retention()));
         for (int span = 1; span <= 4; span++) {
@@ -152,7 +173,7 @@ class SizeRetentionTest {
         Simulation small = onSmallDisk(false);
         Simulation.Server server = small.new Server("a");
         server.turn();
-        small.room = new Disk.Room(MB, 0);
+        small.room = new Disk.Room(DISK_BYTES, 0);
         server.scheduler.watchDisk();
 
         assertThat(small.spans()).containsExactly(1L, 2L, 3L, 4L, 5L);
