@@ -133,6 +133,12 @@ class ArchitectureTest {
         slices().matching("io.tempo.querier.(**)").should().beFreeOfCycles().check(MainClasses.ALL);
     }
 
+    /** Redaction uses retention, and both use the state that the scheduler stores. */
+    @Test
+    void backendPackagesHaveNoCycles() {
+        slices().matching("io.tempo.backend.(**)").should().beFreeOfCycles().check(MainClasses.ALL);
+    }
+
     /** The schema is below the records, and the loader above them. */
     @Test
     void configurationHasLayers() {

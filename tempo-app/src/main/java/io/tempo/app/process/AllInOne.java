@@ -2,7 +2,7 @@ package io.tempo.app.process;
 
 import io.tempo.app.peers.SecondWriterCheck;
 import io.tempo.backend.scheduler.BackendScheduler;
-import io.tempo.backend.scheduler.RetentionPolicy;
+import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageConfig;
 import io.tempo.core.model.GoDuration;

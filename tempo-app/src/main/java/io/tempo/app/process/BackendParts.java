@@ -5,7 +5,7 @@ import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.redaction.RedactionApi;
 import io.tempo.backend.redaction.RedactionService;
 import io.tempo.backend.scheduler.BackendScheduler;
-import io.tempo.backend.scheduler.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.worker.BackendWorker;
 import io.tempo.backend.worker.BlockRewriter;
 import io.tempo.backend.worker.OthersLoad;

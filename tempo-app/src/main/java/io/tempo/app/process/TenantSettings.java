@@ -1,7 +1,7 @@
 package io.tempo.app.process;
 
-import io.tempo.backend.scheduler.CompactionPolicy;
-import io.tempo.backend.scheduler.RetentionPolicy;
+import io.tempo.backend.scheduler.state.CompactionPolicy;
+import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.blockbuilder.BlockPolicy;
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumns;

@@ -1,5 +1,11 @@
 package io.tempo.backend.scheduler;
 
+import io.tempo.backend.scheduler.retention.BlockMarker;
+import io.tempo.backend.scheduler.retention.ExpiredBlocks;
+import io.tempo.backend.scheduler.state.Commit;
+import io.tempo.backend.scheduler.state.Ledger;
+import io.tempo.backend.scheduler.state.RunningJob;
+import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.storage.blocks.BlockStore;
 

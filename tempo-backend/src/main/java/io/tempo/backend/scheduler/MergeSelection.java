@@ -1,5 +1,6 @@
 package io.tempo.backend.scheduler;
 
+import io.tempo.backend.scheduler.state.MergeLimits;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockVersion;
 

@@ -1,5 +1,6 @@
 package io.tempo.backend.scheduler;
 
+import io.tempo.backend.scheduler.state.Lifetime;
 import io.tempo.core.block.BlockMeta;
 
 import java.time.Instant;

@@ -1,5 +1,14 @@
 package io.tempo.backend.scheduler;
 
+import io.tempo.backend.scheduler.retention.ExpiredBlocks;
+import io.tempo.backend.scheduler.retention.RetentionHolds;
+import io.tempo.backend.scheduler.retention.RetentionPlan;
+import io.tempo.backend.scheduler.state.BlockFailure;
+import io.tempo.backend.scheduler.state.FinishedJobs;
+import io.tempo.backend.scheduler.state.RetentionState;
+import io.tempo.backend.scheduler.state.RunningJob;
+import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerState;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.TextTable;

@@ -1,5 +1,7 @@
 package io.tempo.backend.scheduler;
 
+import io.tempo.backend.scheduler.state.MergeLimits;
+import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits.TraceRetention;
 

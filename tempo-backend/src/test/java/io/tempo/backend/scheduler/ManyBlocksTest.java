@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
+import io.tempo.backend.scheduler.state.MergeLimits;
+import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits.TraceRetention;

@@ -2,6 +2,7 @@ package io.tempo.backend.scheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.backend.scheduler.state.MergeLimits;
 import io.tempo.core.block.BlockMeta;
 
 import org.junit.jupiter.api.Test;

@@ -12,6 +12,7 @@ import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.State;
 import io.tempo.backend.redaction.TooManyRedactionsException;
+import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.BlockStore;

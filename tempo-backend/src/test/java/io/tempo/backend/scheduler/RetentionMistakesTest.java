@@ -8,6 +8,9 @@ import com.linecorp.armeria.server.Server;
 
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
+import io.tempo.backend.scheduler.retention.ExpiredBlocks;
+import io.tempo.backend.scheduler.state.CompactionPolicy;
+import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits;
 import io.tempo.core.model.TenantId;

@@ -10,6 +10,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tempo.backend.job.JobKind;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
+import io.tempo.backend.scheduler.state.BlockFailure;
+import io.tempo.backend.scheduler.state.Commit;
+import io.tempo.backend.scheduler.state.RetentionState;
+import io.tempo.backend.scheduler.state.RunningJob;
+import io.tempo.backend.scheduler.state.SchedulerState;
+import io.tempo.backend.scheduler.state.SchedulerStateJson;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 

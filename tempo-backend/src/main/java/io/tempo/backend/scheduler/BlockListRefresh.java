@@ -1,9 +1,0 @@
-package io.tempo.backend.scheduler;
-
-import java.io.IOException;
-
-/** Brings the list of blocks up to date. */
-@FunctionalInterface
-public interface BlockListRefresh {
-    void run() throws IOException;
-}

@@ -1,0 +1,160 @@
+package io.tempo.backend.scheduler.redaction;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.backend.redaction.Redaction;
+import io.tempo.backend.redaction.Redactions;
+import io.tempo.backend.scheduler.state.BlockListRefresh;
+import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateJson;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * This process's part in redactions: it flushes its recent spans, deletes its own copies of them,
+ * and refreshes its block list. For one thread.
+ *
+ * <p>Every {@code -target=all} process has an entry in the shared state, under {@value #KEY}. A
+ * process without the lease reports its progress there, and {@link OtherProcesses} reads it.
+ */
+public final class LocalRedactions {
+
+    static final String KEY = "processes";
+
+    private final SchedulerContext context;
+    private final BlockListRefresh refresh;
+    private final Map<UUID, Progress> progress = new HashMap<>();
+
+    /**
+     * The progress of a process in one redaction.
+     *
+     * @param stored whether the spans that it had at the time of the request are in stored blocks
+     * @param refreshed the {@link Redaction#rewritten} that its block list reflects, or null
+     * @param purged whether its own copies of these spans are deleted
+     * @param obstacle an error, or files that may still have the traces; null if there is neither
+     */
+    record Report(boolean stored, Instant refreshed, boolean purged, String obstacle) {
+
+        /** Reads a report; a missing node means that nothing is done yet. */
+        static Report read(JsonNode node) {
+            return new Report(
+                    node.path("stored").asBoolean(),
+                    node.has("refreshed") ? Instant.parse(node.get("refreshed").asText()) : null,
+                    node.path("purged").asBoolean(),
+                    node.path("obstacle").textValue());
+        }
+
+        void write(ObjectNode node) {
+            node.put("stored", stored).put("purged", purged);
+            if (refreshed != null) {
+                node.put("refreshed", refreshed.toString());
+            }
+            if (obstacle != null) {
+                node.put("obstacle", obstacle);
+            }
+        }
+    }
+
+    private static final class Progress {
+        String mark;
+        Instant storedAt;
+        boolean purged;
+        Instant refreshed;
+    }
+
+    public LocalRedactions(SchedulerContext context, BlockListRefresh refresh) {
+        this.context = context;
+        this.refresh = refresh;
+    }
+
+    /** Forgets all redactions but these. */
+    void retain(List<Redaction> open) {
+        progress.keySet().retainAll(open.stream().map(Redaction::id).toList());
+    }
+
+    /** Flushes and purges recent spans for a redaction, as far as that is possible now. */
+    Report advance(Redaction redaction) {
+        Progress own = progress.computeIfAbsent(redaction.id(), _ -> new Progress());
+        RecentSpans recent = context.recent();
+        String obstacle = null;
+        try {
+            if (own.mark == null) {
+                own.mark = recent.mark(redaction.tenant());
+            }
+            if (own.storedAt == null && recent.areStored(redaction.tenant(), own.mark)) {
+                own.storedAt = context.time().now();
+            }
+            if (own.storedAt != null && !own.purged && redaction.hidden() != null) {
+                obstacle = recent.purge(redaction.tenant(), own.storedAt).orElse(null);
+                own.purged = obstacle == null;
+            }
+        } catch (IOException e) {
+            obstacle = String.valueOf(e.getMessage());
+        }
+        return new Report(own.storedAt != null, own.refreshed, own.purged, obstacle);
+    }
+
+    /** Adds this process to the shared state, if it is not there. */
+    public void register(Redactions.State state, JsonNode document) throws IOException {
+        if (!document.path(KEY).has(context.process())) {
+            state.change(stored -> stored.withObjectProperty(KEY).putObject(context.process()));
+        }
+    }
+
+    /** Removes this process from the shared state, so that no redaction waits for it. */
+    public void deregister(Redactions.State state) throws IOException {
+        state.change(stored -> stored.withObjectProperty(KEY).remove(context.process()));
+    }
+
+    /** Advances all open redactions and publishes the progress; for a process without the lease. */
+    public void report(Redactions.State state) throws IOException {
+        ObjectNode document = state.read();
+        register(state, document);
+        List<Redaction> open = SchedulerStateJson.read(document).openRedactions();
+        retain(open);
+        ObjectNode entry = JsonNodeFactory.instance.objectNode();
+        for (Redaction redaction : open) {
+            Report report = refreshed(redaction, advance(redaction));
+            report.write(entry.putObject(redaction.id().toString()));
+            if (!report.stored() || report.obstacle() != null) {
+                // Changes every minute, which shows the lease holder that this process is alive.
+                entry.put("heartbeat", "" + TimeUnit.NANOSECONDS.toMinutes(context.time().nanos()));
+            }
+        }
+        JsonNode published = document.path(KEY).path(context.process());
+        if (!(entry.isEmpty() && published.isEmpty()) && !entry.equals(published)) {
+            state.change(stored -> stored.withObjectProperty(KEY).set(context.process(), entry));
+        }
+    }
+
+    private Report refreshed(Redaction redaction, Report report) {
+        Instant rewritten = redaction.rewritten();
+        if (rewritten == null || rewritten.equals(report.refreshed())) {
+            return report;
+        }
+        try {
+            refresh.run();
+            List<String> missing = context.blocks().known(redaction.tenant()).missing();
+            if (!missing.isEmpty()) {
+                throw new IOException(RedactionRun.describe(missing));
+            }
+        } catch (IOException e) {
+            return new Report(
+                    report.stored(),
+                    report.refreshed(),
+                    report.purged(),
+                    String.valueOf(e.getMessage()));
+        }
+        progress.get(redaction.id()).refreshed = rewritten;
+        return new Report(report.stored(), rewritten, report.purged(), report.obstacle());
+    }
+}

@@ -1,0 +1,101 @@
+package io.tempo.backend.scheduler.redaction;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import io.tempo.backend.redaction.Redaction;
+import io.tempo.backend.redaction.Redactions;
+import io.tempo.backend.scheduler.redaction.LocalRedactions.Report;
+import io.tempo.backend.scheduler.state.Ledger;
+import io.tempo.backend.scheduler.state.SchedulerContext;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * The other {@code -target=all} processes on the store, as the lease holder sees them in their
+ * {@linkplain LocalRedactions reports}. For one thread.
+ */
+public final class OtherProcesses {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OtherProcesses.class);
+
+    /** Long enough for a crashed process to restart and replay its write-ahead log. */
+    static final Duration SILENCE = Duration.ofMinutes(5);
+
+    private final Ledger ledger;
+    private final SchedulerContext context;
+
+    /** The entries of processes that a redaction waits for, and since when they are unchanged. */
+    private final Map<String, Seen> awaited = new HashMap<>();
+
+    private record Seen(JsonNode entry, long sinceNanos) {}
+
+    public OtherProcesses(Ledger ledger, SchedulerContext context) {
+        this.ledger = ledger;
+        this.context = context;
+    }
+
+    /** Forgets earlier waits; call it while no redaction is open. */
+    void idle() {
+        awaited.clear();
+    }
+
+    /**
+     * Describes a process that has not reached a step of a redaction; empty if all have. A process
+     * that stays silent is removed, with a warning in every open redaction.
+     *
+     * @param step completes "process X has not …"
+     */
+    Optional<String> await(Redaction redaction, Predicate<Report> reached, String step)
+            throws IOException {
+        Optional<String> obstacle = Optional.empty();
+        JsonNode processes = ledger.document().path(LocalRedactions.KEY);
+        for (Map.Entry<String, JsonNode> process : processes.properties()) {
+            String name = process.getKey();
+            Report report = Report.read(process.getValue().path(redaction.id().toString()));
+            if (name.equals(context.process()) || reached.test(report)) {
+                continue;
+            }
+            if (isSilent(name, process.getValue())) {
+                remove(name);
+            } else {
+                String detail = report.obstacle() == null ? "" : ": " + report.obstacle();
+                obstacle = Optional.of("process " + name + " has not " + step + detail);
+            }
+        }
+        return obstacle;
+    }
+
+    private boolean isSilent(String name, JsonNode entry) {
+        Seen seen = awaited.get(name);
+        if (seen == null || !seen.entry().equals(entry)) {
+            awaited.put(name, new Seen(entry, context.time().nanos()));
+            return false;
+        }
+        return context.time().hasPassed(SILENCE, seen.sinceNanos());
+    }
+
+    private void remove(String name) throws IOException {
+        String warning =
+                "process %s did not answer, so its disk was not covered; if it starts again with that disk, repeat the redaction"
+                        .formatted(name);
+        ledger.changeDocument(
+                document -> {
+                    document.withObjectProperty(LocalRedactions.KEY).remove(name);
+                    Redactions.write(
+                            Redactions.read(document).stream()
+                                    .map(r -> r.done() == null ? r.withWarning(warning) : r)
+                                    .toList(),
+                            document);
+                });
+        awaited.remove(name);
+        LOG.warn("redaction: {}", warning);
+    }
+}

@@ -1,0 +1,326 @@
+package io.tempo.backend.scheduler.redaction;
+
+import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.FoundTraces;
+import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.redaction.Redaction;
+import io.tempo.backend.redaction.Redaction.Search;
+import io.tempo.backend.scheduler.redaction.LocalRedactions.Report;
+import io.tempo.backend.scheduler.retention.BlockDeleter;
+import io.tempo.backend.scheduler.retention.ExpiredBlocks;
+import io.tempo.backend.scheduler.state.BlockListRefresh;
+import io.tempo.backend.scheduler.state.JobLock;
+import io.tempo.backend.scheduler.state.Ledger;
+import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.GoDuration;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.TenantBlocks;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
+
+/**
+ * Carries out one redaction. Each step is reported only after it was verified:
+ *
+ * <ol>
+ *   <li>the spans that were recent at the time of the request are in stored blocks;
+ *   <li>a query is evaluated on all blocks, and the ids of the matching traces are stored;
+ *   <li>all live and expired blocks are without the traces;
+ *   <li>all processes know the new blocks: the state is {@code deleting};
+ *   <li>no file has the traces: the state is {@code done}.
+ * </ol>
+ *
+ * <p>The set of clean blocks is not stored: a new lease holder examines all blocks again. {@link
+ * #advance} is for one thread; the other methods are thread-safe.
+ */
+public final class RedactionRun {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RedactionRun.class);
+
+    private final Parts parts;
+    private final Ledger ledger;
+    private final SchedulerContext context;
+    private final UUID id;
+    private final TenantId tenant;
+    private final TraceSelector traces;
+
+    /** Blocks that the current step is done with: searched, counted, or without the traces. */
+    private final Set<UUID> clean = ConcurrentHashMap.newKeySet();
+
+    /** Whether the block list was refreshed after all recent spans were stored. */
+    private volatile boolean settled;
+
+    private long settledAt;
+
+    /** The {@link Redaction#rewritten} that the next two fields belong to. */
+    private Instant round;
+
+    private long roundBegan;
+    private RedactionLeftovers leftovers;
+
+    /**
+     * The collaborators that all runs share.
+     *
+     * @param jobLock held while jobs begin and end
+     */
+    public record Parts(
+            Ledger ledger,
+            SchedulerContext context,
+            ExpiredBlocks expired,
+            BlockDeleter deleter,
+            LocalRedactions local,
+            OtherProcesses others,
+            BlockListRefresh refresh,
+            JobLock jobLock) {}
+
+    public RedactionRun(Parts parts, Redaction redaction, TraceSelector traces) {
+        this.parts = parts;
+        this.ledger = parts.ledger();
+        this.context = parts.context();
+        this.id = redaction.id();
+        this.tenant = redaction.tenant();
+        this.traces = traces;
+    }
+
+    Set<UUID> clean() {
+        return clean;
+    }
+
+    boolean isSearching(Redaction redaction) {
+        return traces.query() != null && redaction.search() == Search.OPEN;
+    }
+
+    /** The next block that needs a job; empty if there is none for now. */
+    Optional<BlockMeta> nextBlock(Redaction redaction, Set<UUID> excluded) throws IOException {
+        // Queries are about whole traces, and counts must be complete.
+        if (redaction.erased() || (!settled && (isSearching(redaction) || redaction.dryRun()))) {
+            return Optional.empty();
+        }
+        return unexamined().stream().filter(b -> !excluded.contains(b.blockId())).findFirst();
+    }
+
+    /** The job that a block needs in the current step. */
+    BlockJob.Operation operation(Redaction redaction, BlockMeta block) throws IOException {
+        if (isSearching(redaction)) {
+            return BlockJob.Search.of(traces, block, parts.expired().withLive(tenant));
+        }
+        if (traces.query() != null) {
+            return new BlockJob.Drop(new FoundTraces(redaction.lists()));
+        }
+        return redaction.dryRun() ? new BlockJob.Count(traces) : new BlockJob.Drop(traces);
+    }
+
+    private List<BlockMeta> unexamined() throws IOException {
+        return parts.expired().withLive(tenant).stream()
+                .filter(block -> !clean.contains(block.blockId()))
+                .toList();
+    }
+
+    /**
+     * Takes the next step that needs no worker.
+     *
+     * @return the obstacle, for operators; empty while the redaction makes progress
+     */
+    Optional<String> advance(Redaction redaction) throws IOException {
+        Report own = parts.local().advance(redaction);
+        Optional<String> obstacle = settle(redaction, own);
+        skipUnaffected(redaction);
+        if (obstacle.isPresent()) {
+            return obstacle;
+        }
+        List<String> missing = context.blocks().known(tenant).missing();
+        boolean examined = isExamined(redaction, missing);
+        if (!missing.isEmpty()) {
+            // Other processes may know the missing blocks, and find the traces there.
+            return Optional.of(describe(missing));
+        }
+        if (context.settings().monolithic() && (examined || redaction.rewritten() != null)) {
+            deleteBlocksWithoutSuccessor();
+        }
+        if (!examined) {
+            // Blocks of new spans are examined all the time; that does not change the obstacle.
+            String before = redaction.rewritten() == null ? null : redaction.waitingFor();
+            return failedBlock().or(() -> Optional.ofNullable(before));
+        }
+        return redaction.hidden() == null || redaction.rewritten() == null
+                ? hide(redaction)
+                : erase(redaction, own);
+    }
+
+    static String describe(List<String> missing) {
+        String more = missing.size() > 1 ? " (and %d more)".formatted(missing.size() - 1) : "";
+        return "the block list is incomplete: " + Collections.min(missing) + more;
+    }
+
+    private Optional<String> settle(Redaction redaction, Report own) throws IOException {
+        Optional<String> obstacle =
+                parts.others().await(redaction, Report::stored, "flushed its recent spans");
+        if (!own.stored()) {
+            String detail = own.obstacle() == null ? "" : ": " + own.obstacle();
+            obstacle = Optional.of("recent spans are not in blocks yet" + detail);
+        }
+        if (obstacle.isPresent()) {
+            settled = false;
+        } else if (!settled) {
+            parts.refresh().run();
+            settledAt = context.time().nanos();
+            settled = true;
+        }
+        return obstacle;
+    }
+
+    /** Blocks that cannot have the traces, by their times and bloom filters, need no job. */
+    private void skipUnaffected(Redaction redaction) throws IOException {
+        for (BlockMeta block : unexamined()) {
+            if (!mayHave(block, redaction)) {
+                clean.add(block.blockId());
+            }
+        }
+    }
+
+    private boolean mayHave(BlockMeta block, Redaction redaction) {
+        if (traces.query() != null) {
+            return isSearching(redaction) ? traces.mayBeIn(block) : !redaction.lists().isEmpty();
+        }
+        if (!traces.mayBeIn(block)) {
+            return false;
+        }
+        try {
+            for (TraceId trace : traces.traceIds()) {
+                if (context.store().mayContain(block, trace)) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (IOException e) {
+            return true; // a job reads the block without its bloom filter
+        }
+    }
+
+    /** Whether all blocks are without the traces. Ends a search or a count that is complete. */
+    private boolean isExamined(Redaction redaction, List<String> missing) throws IOException {
+        synchronized (parts.jobLock()) {
+            // A job that has ended since the redaction was read may have found more.
+            if (!unexamined().isEmpty()
+                    || ledger.state().hasWorkOf(id)
+                    || !ledger.state().redactions().contains(redaction)) {
+                return false;
+            }
+            if (redaction.dryRun()) {
+                change(r -> (missing.isEmpty() ? r : r.withWarning(describe(missing))).asErased());
+            } else if (isSearching(redaction)) {
+                continueWith(missing.isEmpty() ? Search.COMPLETE : Search.INCOMPLETE);
+            } else if (redaction.search() == Search.INCOMPLETE && missing.isEmpty()) {
+                continueWith(Search.OPEN);
+            } else {
+                return true;
+            }
+            return false;
+        }
+    }
+
+    private void continueWith(Search step) throws IOException {
+        clean.clear();
+        change(r -> r.withSearch(step));
+    }
+
+    private Optional<String> failedBlock() {
+        return ledger.state().failures().stream()
+                .filter(failure -> failure.tenant().equals(tenant))
+                .filter(failure -> failure.setsAside(context.time().now()))
+                .filter(failure -> !clean.contains(failure.block()))
+                .findFirst()
+                .map(
+                        f ->
+                                "a job on block %s failed, will retry: %s"
+                                        .formatted(f.block(), f.reason()));
+    }
+
+    private Optional<String> hide(Redaction redaction) throws IOException {
+        boolean immediate = context.settings().monolithic();
+        if (redaction.rewritten() == null) {
+            parts.refresh().run(); // writes the tenant index that other processes read
+            change(r -> r.rewrittenAt(context.time().now()));
+            return Optional.empty();
+        }
+        beginRound(redaction);
+        Duration wait = context.settings().listPropagation();
+        if (!immediate && redaction.found() > 0 && !context.time().hasPassed(wait, roundBegan)) {
+            return Optional.of(
+                    "other processes learn of the new blocks within %s, four storage.trace.blocklist_poll"
+                            .formatted(GoDuration.format(wait)));
+        }
+        Optional<String> obstacle =
+                parts.others()
+                        .await(
+                                redaction,
+                                report -> round.equals(report.refreshed()),
+                                "refreshed its block list");
+        if (obstacle.isEmpty()) {
+            change(r -> round.equals(r.rewritten()) ? r.hiddenAt(context.time().now()) : r);
+            LOG.info("redaction {}: queries no longer find the traces", id);
+        }
+        return obstacle;
+    }
+
+    /**
+     * Lookups by trace id read such blocks for a while, in case their successor is not listed. A
+     * replaced block becomes one of them later if its successor expires or is merged.
+     */
+    private void deleteBlocksWithoutSuccessor() throws IOException {
+        TenantBlocks listed = context.blocks().blocks(tenant);
+        List<CompactedBlock> blocks = new ArrayList<>(parts.deleter().obsolete(tenant));
+        blocks.removeIf(block -> listed.isReplaced(block.meta().blockId()));
+        blocks.removeIf(block -> clean.contains(block.meta().blockId()));
+        parts.deleter().delete(tenant, blocks);
+    }
+
+    private void beginRound(Redaction redaction) {
+        if (!redaction.rewritten().equals(round)) {
+            round = redaction.rewritten();
+            roundBegan = context.time().nanos();
+            leftovers = null;
+        }
+    }
+
+    private Optional<String> erase(Redaction redaction, Report own) throws IOException {
+        beginRound(redaction);
+        if (leftovers == null) {
+            leftovers = new RedactionLeftovers(context, parts.deleter(), tenant);
+        }
+        Duration wait = context.settings().liveStoreCopies();
+        if (!context.time().hasPassed(wait, settledAt)) {
+            return Optional.of(
+                    "live-stores delete their copies within %s, mostly live_store.complete_block_timeout"
+                            .formatted(GoDuration.format(wait)));
+        }
+        Optional<String> inStore = leftovers.delete(clean);
+        Optional<String> elsewhere =
+                parts.others().await(redaction, Report::purged, "deleted its own copies");
+        Optional<String> obstacle =
+                Optional.ofNullable(own.obstacle()).or(() -> elsewhere).or(() -> inStore);
+        if (obstacle.isEmpty() && own.purged()) {
+            change(r -> round.equals(r.rewritten()) ? r.asErased() : r);
+        }
+        return obstacle;
+    }
+
+    private void change(UnaryOperator<Redaction> change) throws IOException {
+        ledger.change(state -> state.with(id, change));
+    }
+}

@@ -1,0 +1,59 @@
+package io.tempo.backend.scheduler.retention;
+
+import io.tempo.backend.scheduler.state.Ledger;
+import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.TenantBlocks;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** Marks blocks as compacted for good, in the store and in this process's block list. */
+public final class BlockMarker {
+
+    private final Ledger ledger;
+    private final SchedulerContext context;
+    private final ExpiredBlocks expired;
+
+    public BlockMarker(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
+        this.ledger = ledger;
+        this.context = context;
+        this.expired = expired;
+    }
+
+    /**
+     * Marks blocks as compacted; may be repeated.
+     *
+     * @param added published blocks that replace them
+     * @throws IOException if one could not be marked; those before it are
+     */
+    public void replace(TenantId tenant, Collection<UUID> blocks, List<BlockMeta> added)
+            throws IOException {
+        for (UUID block : blocks) {
+            ledger.check();
+            expired.removeMarker(tenant, block);
+            try {
+                context.store().markCompacted(tenant, block);
+            } catch (NoSuchObjectException marked) {
+                // Already marked.
+            }
+        }
+        Instant now = context.time().now();
+        Set<UUID> gone = Set.copyOf(blocks);
+        TenantBlocks known = context.blocks().blocks(tenant);
+        List<CompactedBlock> compacted =
+                Stream.concat(known.live().stream(), known.unmarked().stream())
+                        .filter(block -> gone.contains(block.blockId()))
+                        .map(block -> new CompactedBlock(block, now))
+                        .toList();
+        context.blocks().update(tenant, added, gone, compacted, Set.of());
+    }
+}

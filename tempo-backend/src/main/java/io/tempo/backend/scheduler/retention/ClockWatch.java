@@ -1,0 +1,52 @@
+package io.tempo.backend.scheduler.retention;
+
+import io.tempo.backend.scheduler.state.Time;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * Detects jumps of the wall clock. A clock that is a year fast for a minute must not cost a year of
+ * data. Thread-safe.
+ */
+final class ClockWatch {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ClockWatch.class);
+    private static final Duration TOLERANCE = Duration.ofMinutes(5);
+    private static final Duration DISTRUST = Duration.ofHours(1);
+
+    private final Time time;
+    private Instant last;
+    private long lastNanos;
+    private boolean distrusted;
+    private long distrustedSince;
+
+    ClockWatch(Time time) {
+        this.time = time;
+        this.last = time.now();
+        this.lastNanos = time.nanos();
+    }
+
+    /** Whether the clock has not jumped in the last hour, or since the start. */
+    synchronized boolean isSteady() {
+        Instant now = time.now();
+        long nanos = time.nanos();
+        Duration jump = Duration.between(last.plusNanos(nanos - lastNanos), now);
+        if (jump.abs().compareTo(TOLERANCE) > 0) {
+            LOG.warn(
+                    "the clock jumped from {} to {}; retention by age is paused for an hour",
+                    now.minus(jump),
+                    now);
+            distrusted = true;
+            distrustedSince = nanos;
+        } else if (distrusted && time.hasPassed(DISTRUST, distrustedSince)) {
+            distrusted = false;
+        }
+        last = now;
+        lastNanos = nanos;
+        return !distrusted;
+    }
+}

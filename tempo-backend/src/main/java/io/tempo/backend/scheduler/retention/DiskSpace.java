@@ -1,0 +1,172 @@
+package io.tempo.backend.scheduler.retention;
+
+import io.tempo.backend.scheduler.retention.ExpiredBlocks.Expired;
+import io.tempo.backend.scheduler.state.CompactionPolicy;
+import io.tempo.backend.scheduler.state.Disk;
+import io.tempo.backend.scheduler.state.Ledger;
+import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.GoDuration;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.retry.Backoff;
+import io.tempo.core.storage.blocks.CompactedBlock;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * Keeps space free on the local disk that holds the blocks. Any thread may call {@link
+ * #hasRoomFor}; {@link #makeRoom} is for one thread.
+ */
+public final class DiskSpace {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
+
+    /** A disk is nearly full with less free space than this, or than a tenth of a small disk. */
+    private static final long MOST_RESERVED = 2L << 30;
+
+    /** Deleting pauses after this many blocks in a row freed nothing. One may be other writers. */
+    private static final int FUTILE_DELETIONS = 2;
+
+    /** A deletion counts if this share of its bytes shows up as free space. */
+    private static final double FREED_SHARE = 0.25;
+
+    private final Ledger ledger;
+    private final SchedulerContext context;
+    private final ExpiredBlocks expired;
+    private final BlockDeleter deleter;
+    private final Backoff pause = new Backoff(Duration.ofMinutes(10), Duration.ofDays(1));
+    private int futile;
+
+    /** Free bytes that end a pause: some file systems free the space of a file with a delay. */
+    private long resumeAtBytes;
+
+    public DiskSpace(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
+        this.ledger = ledger;
+        this.context = context;
+        this.expired = expired;
+        this.deleter = new BlockDeleter(ledger, context, expired);
+    }
+
+    /** Whether a block of this size fits without making the disk nearly full. */
+    public boolean hasRoomFor(long bytes) throws IOException {
+        Disk.Room room = context.disk().room();
+        return room.usable() - bytes >= reserved(room);
+    }
+
+    private long reserved(Disk.Room room) {
+        return Math.max(
+                Math.min(MOST_RESERVED, room.total() / 10), context.settings().leastFreeBytes());
+    }
+
+    private long usable() throws IOException {
+        return context.disk().room().usable();
+    }
+
+    /**
+     * Frees space on a nearly full disk. First deletes compacted blocks early; queries that are
+     * reading them start over. Then deletes the oldest blocks of tenants that allow it.
+     */
+    public void makeRoom() throws IOException {
+        if (hasRoomFor(0)) {
+            return;
+        }
+        deleteCompacted();
+        if (futile > 0 && usable() >= resumeAtBytes) {
+            futile = 0;
+            pause.succeeded();
+        }
+        if (!hasRoomFor(0) && pause.isDue(context.time().monotonic())) {
+            deleteOldest(reserved(context.disk().room()));
+        }
+    }
+
+    private void deleteCompacted() throws IOException {
+        for (TenantId tenant : context.blocks().tenants()) {
+            if (!context.policy().apply(tenant).disabled()) {
+                List<CompactedBlock> blocks = new ArrayList<>(deleter.obsolete(tenant));
+                for (Expired block : expired.of(tenant)) {
+                    if (!ledger.state().retention().isHeld(block.expiry().hold())) {
+                        blocks.add(block.block());
+                    }
+                }
+                deleter.delete(tenant, blocks);
+            }
+        }
+    }
+
+    private void deleteOldest(long reserved) throws IOException {
+        for (BlockMeta block : candidates(reserved)) {
+            long before = usable();
+            if (before >= reserved + reserved / 2) {
+                return;
+            }
+            TenantId tenant = new TenantId(block.tenantId());
+            if (expired.expire(tenant, block, new ExpiredBlocks.Expiry("the disk is full", null))) {
+                context.metrics().markedForDeletion.increment();
+            }
+            long deleted = deleter.delete(tenant, block.blockId());
+            if (deleted > 0) {
+                LOG.info(
+                        "the disk has only {} bytes free: deleted block {} of tenant {}, which"
+                                + " ended at {}",
+                        "%,d".formatted(before),
+                        block.blockId(),
+                        tenant,
+                        block.endTime());
+                if (!mayContinue(before + (long) (deleted * FREED_SHARE))) {
+                    return;
+                }
+            }
+        }
+    }
+
+    /** Checks that a deletion has raised the free space to the expected bytes. */
+    private boolean mayContinue(long expected) throws IOException {
+        if (usable() >= expected) {
+            futile = 0;
+            pause.succeeded();
+            return true;
+        }
+        resumeAtBytes = expected;
+        if (++futile < FUTILE_DELETIONS) {
+            return true;
+        }
+        context.metrics().retentionErrors.increment();
+        LOG.error(
+                "the disk is nearly full, but deleting blocks frees no space; check for snapshots"
+                        + " and hard links. No more blocks are deleted for {}",
+                GoDuration.format(pause.failed(context.time().monotonic())));
+        return false;
+    }
+
+    /**
+     * The blocks that may be deleted, oldest first. The newest {@code reserved} bytes stay in any
+     * case, since other programs may be filling the disk.
+     */
+    private List<BlockMeta> candidates(long reserved) throws IOException {
+        List<BlockMeta> all = new ArrayList<>();
+        for (TenantId tenant : context.blocks().tenants()) {
+            CompactionPolicy policy = context.policy().apply(tenant);
+            if (!policy.disabled() && policy.retention().yieldsToFullDisk()) {
+                Collection<BlockMeta> blocks = expired.withLive(tenant);
+                context.sizes().measure(tenant, blocks);
+                all.addAll(blocks);
+            }
+        }
+        List<BlockMeta> byAge = RetentionPlan.oldestFirst(all);
+        int older = byAge.size();
+        for (long kept = 0; older > 0 && kept < reserved; older--) {
+            kept += context.sizes().of(byAge.get(older - 1));
+        }
+        Instant newest = context.time().now().minus(context.settings().linked());
+        return byAge.subList(0, older).stream().filter(b -> b.endTime().isBefore(newest)).toList();
+    }
+}

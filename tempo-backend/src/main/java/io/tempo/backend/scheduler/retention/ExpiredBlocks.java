@@ -1,0 +1,204 @@
+package io.tempo.backend.scheduler.retention;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.backend.scheduler.state.JobLock;
+import io.tempo.backend.scheduler.state.Ledger;
+import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockMetaJson;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.Concurrently;
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.TenantBlocks;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Blocks that retention has taken out of queries and that can still be restored. Such a block is
+ * marked as compacted and has an object {@value #MARKER}: {@code {"reason": …, "hold": …}}.
+ *
+ * <p>Only blocks with a marker are restored. A block loses its marker before another one replaces
+ * it, so merged and redacted blocks never come back. Thread-safe.
+ */
+public final class ExpiredBlocks {
+
+    public static final String MARKER = "expired.json";
+
+    private static final JsonMapper JSON = new JsonMapper();
+
+    private final Ledger ledger;
+    private final SchedulerContext context;
+    private final BlockStore store;
+    private final JobLock jobLock;
+
+    /** The markers of compacted blocks; empty for a block that has none. */
+    private final Map<TenantId, Map<UUID, Optional<Expiry>>> markers = new ConcurrentHashMap<>();
+
+    /**
+     * The content of a marker.
+     *
+     * @param reason names the limit that the block exceeded
+     * @param hold id of the hold that delays the deletion; null for none
+     */
+    public record Expiry(String reason, UUID hold) {}
+
+    /** An expired block. */
+    public record Expired(CompactedBlock block, Expiry expiry) {
+
+        public BlockMeta meta() {
+            return block.meta();
+        }
+    }
+
+    /** Has read no marker yet. */
+    public ExpiredBlocks(Ledger ledger, SchedulerContext context, JobLock jobLock) {
+        this.ledger = ledger;
+        this.context = context;
+        this.store = context.store();
+        this.jobLock = jobLock;
+    }
+
+    private Map<UUID, Optional<Expiry>> markers(TenantId tenant) {
+        return markers.computeIfAbsent(tenant, _ -> new ConcurrentHashMap<>());
+    }
+
+    /** The expired blocks of a tenant. Reads each marker once. */
+    public List<Expired> of(TenantId tenant) throws IOException {
+        return of(tenant, context.blocks().blocks(tenant));
+    }
+
+    /** The expired blocks among a snapshot of the tenant's blocks. */
+    public List<Expired> of(TenantId tenant, TenantBlocks blocks) throws IOException {
+        Map<UUID, CompactedBlock> candidates = new HashMap<>();
+        for (CompactedBlock block : blocks.compacted()) {
+            if (!blocks.isReplaced(block.meta().blockId())) {
+                candidates.put(block.meta().blockId(), block);
+            }
+        }
+        Map<UUID, Optional<Expiry>> cached = markers(tenant);
+        cached.keySet().retainAll(candidates.keySet());
+        Map<UUID, Optional<Expiry>> found = new ConcurrentHashMap<>(cached);
+        Concurrently.forEach(
+                candidates.keySet().stream().filter(id -> !found.containsKey(id)).toList(),
+                context.settings().retentionConcurrency(),
+                id -> {
+                    Optional<Expiry> marker = read(tenant, id);
+                    found.put(id, marker);
+                    cached.putIfAbsent(id, marker);
+                });
+        List<Expired> expired = new ArrayList<>();
+        candidates.forEach(
+                (id, block) -> found.get(id).ifPresent(e -> expired.add(new Expired(block, e))));
+        return expired;
+    }
+
+    /** The live and the expired blocks of a tenant: all that queries read now or may read again. */
+    public List<BlockMeta> withLive(TenantId tenant) throws IOException {
+        TenantBlocks blocks = context.blocks().blocks(tenant);
+        Set<BlockMeta> all = new LinkedHashSet<>(blocks.live());
+        of(tenant, blocks).forEach(block -> all.add(block.meta()));
+        return List.copyOf(all);
+    }
+
+    /** Reads a block's marker from the store. */
+    public Optional<Expiry> read(TenantId tenant, UUID block) throws IOException {
+        byte[] content;
+        try {
+            content = store.objects().get(BlockStore.key(tenant, block, MARKER));
+        } catch (NoSuchObjectException none) {
+            return Optional.empty();
+        }
+        try {
+            JsonNode json = JSON.readTree(content);
+            UUID hold = json.has("hold") ? UUID.fromString(json.get("hold").asText()) : null;
+            return Optional.of(new Expiry(json.path("reason").asText(), hold));
+        } catch (JsonProcessingException | IllegalArgumentException e) {
+            return Optional.of(new Expiry("unknown, " + MARKER + " is damaged", null));
+        }
+    }
+
+    private void write(TenantId tenant, UUID block, Expiry expiry) throws IOException {
+        markers(tenant).remove(block);
+        ObjectNode json = JSON.createObjectNode().put("reason", expiry.reason());
+        if (expiry.hold() != null) {
+            json.put("hold", expiry.hold().toString());
+        }
+        store.objects().put(BlockStore.key(tenant, block, MARKER), JSON.writeValueAsBytes(json));
+    }
+
+    /** Takes a live block out of queries; false if it is in a job or no longer live. */
+    boolean expire(TenantId tenant, BlockMeta block, Expiry expiry) throws IOException {
+        UUID id = block.blockId();
+        synchronized (jobLock) {
+            if (ledger.state().busy().contains(id) || !store.has(tenant, id, BlockStore.META)) {
+                return false;
+            }
+            ledger.check();
+            write(tenant, id, expiry);
+            store.markCompacted(tenant, id);
+            listAsExpired(tenant, block, expiry);
+            return true;
+        }
+    }
+
+    /** Publishes a block that was rewritten from an expired one, as expired. May be repeated. */
+    public void publish(TenantId tenant, BlockMeta block, Expiry expiry) throws IOException {
+        write(tenant, block.blockId(), expiry);
+        String meta = BlockStore.key(tenant, block.blockId(), BlockStore.COMPACTED_META);
+        store.objects().put(meta, BlockMetaJson.write(block));
+        listAsExpired(tenant, block, expiry);
+    }
+
+    private void listAsExpired(TenantId tenant, BlockMeta block, Expiry expiry) {
+        CompactedBlock compacted = new CompactedBlock(block, context.time().now());
+        context.blocks().update(tenant, List.of(), Set.of(), List.of(compacted), Set.of());
+        markers(tenant).put(block.blockId(), Optional.of(expiry));
+    }
+
+    /** Makes an expired block live again; false if it is in a job or no longer expired. */
+    boolean restore(TenantId tenant, BlockMeta block) throws IOException {
+        UUID id = block.blockId();
+        synchronized (jobLock) {
+            if (ledger.state().busy().contains(id) || read(tenant, id).isEmpty()) {
+                return false;
+            }
+            ledger.check();
+            try {
+                store.objects()
+                        .rename(
+                                BlockStore.key(tenant, id, BlockStore.COMPACTED_META),
+                                BlockStore.key(tenant, id, BlockStore.META));
+            } catch (NoSuchObjectException e) {
+                return false; // the next poll shows whether it is live or deleted
+            }
+            context.blocks().update(tenant, List.of(), Set.of(), List.of(), Set.of(id));
+            context.blocks().add(tenant, block);
+            removeMarker(tenant, id);
+            return true;
+        }
+    }
+
+    /** Ensures that a block is never restored. A crash can leave a marker on a live block, too. */
+    void removeMarker(TenantId tenant, UUID block) throws IOException {
+        // Deleting a missing object would add a delete marker to a versioned bucket.
+        if (store.has(tenant, block, MARKER)) {
+            store.objects().delete(BlockStore.key(tenant, block, MARKER));
+        }
+        markers(tenant).put(block, Optional.empty());
+    }
+}

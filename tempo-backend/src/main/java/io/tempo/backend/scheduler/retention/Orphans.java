@@ -1,0 +1,60 @@
+package io.tempo.backend.scheduler.retention;
+
+import io.tempo.backend.redaction.Redaction;
+import io.tempo.backend.scheduler.state.Ledger;
+import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.BlockStore;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Deletes the remains of unfinished or partly deleted blocks: folders without a meta that have not
+ * changed for a day. Not thread-safe.
+ */
+final class Orphans {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Orphans.class);
+    private static final Duration AGE = Duration.ofDays(1);
+
+    private final Ledger ledger;
+    private final SchedulerContext context;
+
+    /**
+     * The folders found in the previous pass. A hard-linked file can be older than its folder, so a
+     * folder that is found only once may be about to become a block.
+     */
+    private final Map<TenantId, Set<UUID>> found = new HashMap<>();
+
+    Orphans(Ledger ledger, SchedulerContext context) {
+        this.ledger = ledger;
+        this.context = context;
+    }
+
+    void delete(TenantId tenant) throws IOException {
+        BlockStore store = context.store();
+        Set<UUID> now = store.remains(tenant, context.time().now().minus(AGE));
+        now.removeAll(ledger.state().busy());
+        for (Redaction redaction : ledger.state().openRedactions()) {
+            now.remove(redaction.id());
+            redaction.lists().forEach(now::remove);
+        }
+        Set<UUID> before = found.getOrDefault(tenant, Set.of());
+        found.put(tenant, now);
+        for (UUID block : now) {
+            if (before.contains(block) && !store.has(tenant, block, BlockStore.META)) {
+                ledger.check();
+                store.delete(tenant, block);
+                LOG.info("deleted the remains of unfinished block {} of tenant {}", block, tenant);
+            }
+        }
+    }
+}

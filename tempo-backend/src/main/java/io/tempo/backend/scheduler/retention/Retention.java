@@ -1,0 +1,274 @@
+package io.tempo.backend.scheduler.retention;
+
+import io.tempo.backend.scheduler.retention.ExpiredBlocks.Expired;
+import io.tempo.backend.scheduler.retention.ExpiredBlocks.Expiry;
+import io.tempo.backend.scheduler.state.CompactionPolicy;
+import io.tempo.backend.scheduler.state.Ledger;
+import io.tempo.backend.scheduler.state.RetentionPolicy;
+import io.tempo.backend.scheduler.state.RetentionState;
+import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.GoDuration;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.TenantBlocks;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Applies retention by age and size. Blocks that no policy keeps expire: queries stop reading them.
+ * They are restored if a policy keeps them again before their files are deleted. Not thread-safe.
+ */
+public final class Retention {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
+
+    private final Ledger ledger;
+    private final SchedulerContext context;
+    private final ExpiredBlocks expired;
+    private final RetentionHolds holds;
+    private final OpenRedactions redactions;
+    private final BlockMarker marker;
+    private final BlockDeleter deleter;
+    private final Orphans orphans;
+
+    /** Tenants for which the log has said that the default retention spares blocks. */
+    private final Set<TenantId> spareLogged = new HashSet<>();
+
+    private boolean deletionIsDue = true;
+    private long deletedAt;
+
+    public Retention(
+            Ledger ledger,
+            SchedulerContext context,
+            ExpiredBlocks expired,
+            RetentionHolds holds,
+            OpenRedactions redactions) {
+        this.ledger = ledger;
+        this.context = context;
+        this.expired = expired;
+        this.holds = holds;
+        this.redactions = redactions;
+        this.marker = new BlockMarker(ledger, context, expired);
+        this.deleter = new BlockDeleter(ledger, context, expired);
+        this.orphans = new Orphans(ledger, context);
+    }
+
+    /**
+     * Makes one pass: restores and expires blocks, and deletes files if the retention interval has
+     * passed. A tenant that fails is tried again in a later pass.
+     *
+     * @throws IOException if the blocks or the scheduler's state cannot be read or written
+     */
+    public void run() throws IOException {
+        long began = context.time().nanos();
+        deletionIsDue |= holds.countDown();
+        deletionIsDue |=
+                context.time().hasPassed(context.settings().retentionInterval(), deletedAt);
+        Set<TenantId> unreadable = new HashSet<>();
+        List<RetentionPlan.Tenant> tenants = tenants(unreadable);
+        // In this order, so that a jump of the clock cannot be in the time and go unnoticed.
+        Instant now = context.time().now();
+        boolean steady = holds.isClockSteady();
+        RetentionPlan plan =
+                new RetentionPlan(
+                        tenants,
+                        context.sizes(),
+                        context.settings().maxBytes(),
+                        ledger.state().retention().since(),
+                        now,
+                        steady);
+        holds.begin(tenants, plan, now, steady, deletionIsDue);
+        boolean deletes = deletionIsDue && steady;
+        for (RetentionPlan.Tenant tenant : tenants) {
+            if (unreadable.contains(tenant.id())) {
+                continue;
+            }
+            ledger.check();
+            try {
+                apply(tenant, plan, deletes);
+            } catch (IOException e) {
+                context.metrics().retentionErrors.increment();
+                LOG.warn(
+                        "retention of tenant {} failed, will retry: {}",
+                        tenant.id(),
+                        e.getMessage());
+            }
+        }
+        if (deletes) {
+            deletionIsDue = false;
+            deletedAt = context.time().nanos();
+            context.metrics().retained(deletedAt - began);
+        }
+    }
+
+    /**
+     * The tenants of the store; adds those whose markers or sizes cannot be read to {@code
+     * unreadable}.
+     */
+    private List<RetentionPlan.Tenant> tenants(Set<TenantId> unreadable) throws IOException {
+        List<RetentionPlan.Tenant> tenants = new ArrayList<>();
+        for (TenantId tenant : context.store().tenants()) {
+            TenantBlocks blocks = context.blocks().blocks(tenant);
+            CompactionPolicy policy = context.policy().apply(tenant);
+            List<Expired> restorable = List.of();
+            try {
+                restorable = expired.of(tenant, blocks);
+                if (context.settings().maxBytes() > 0 || policy.retention().maxBytes() > 0) {
+                    context.sizes().measure(tenant, expired.withLive(tenant));
+                }
+            } catch (IOException e) {
+                unreadable.add(tenant);
+                context.metrics().retentionErrors.increment();
+                LOG.warn(
+                        "cannot read the expired blocks or the sizes of tenant {}: {}",
+                        tenant,
+                        e.getMessage());
+            }
+            tenants.add(new RetentionPlan.Tenant(tenant, policy, blocks.live(), restorable));
+        }
+        context.sizes().retain(tenants.stream().map(RetentionPlan.Tenant::id).toList());
+        return tenants;
+    }
+
+    private void apply(RetentionPlan.Tenant tenant, RetentionPlan plan, boolean deletes)
+            throws IOException {
+        restore(tenant, plan);
+        markReplaced(tenant.id());
+        expire(tenant, plan);
+        holds.endIfUnused(tenant, plan);
+        measureHolds(tenant.id());
+        if (deletes && !tenant.policy().disabled()) {
+            logSpared(tenant);
+            delete(tenant, plan);
+            orphans.delete(tenant.id());
+        }
+    }
+
+    private void restore(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
+        List<BlockMeta> restored = new ArrayList<>();
+        for (Expired block : tenant.expired()) {
+            if (plan.keeps(block.meta())
+                    && redactions.allowsRestoring(tenant.id(), block.meta().blockId())
+                    && expired.restore(tenant.id(), block.meta())) {
+                restored.add(block.meta());
+                context.metrics().restored.increment();
+            }
+        }
+        if (!restored.isEmpty()) {
+            LOG.info(
+                    "restored {} expired blocks of tenant {} ({} bytes): retention keeps them"
+                            + " again",
+                    restored.size(),
+                    tenant.id(),
+                    bytes(restored));
+        }
+    }
+
+    /**
+     * Marks blocks that a live block replaces and no commit covers. A live-store that was killed
+     * before it had recorded a flush uploads the block again, possibly after it was merged.
+     */
+    private void markReplaced(TenantId tenant) throws IOException {
+        Set<UUID> busy = ledger.state().busy();
+        List<UUID> replaced =
+                context.blocks().blocks(tenant).unmarked().stream()
+                        .map(BlockMeta::blockId)
+                        .filter(block -> !busy.contains(block))
+                        .toList();
+        if (!replaced.isEmpty()) {
+            marker.replace(tenant, replaced, List.of());
+        }
+    }
+
+    private void expire(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
+        UUID hold = holds.current(tenant.id());
+        Map<String, List<BlockMeta>> byReason = new LinkedHashMap<>();
+        for (BlockMeta block : tenant.live()) {
+            String reason = plan.reason(block);
+            if (reason != null && expired.expire(tenant.id(), block, new Expiry(reason, hold))) {
+                byReason.computeIfAbsent(reason, _ -> new ArrayList<>()).add(block);
+                context.metrics().markedForDeletion.increment();
+            }
+        }
+        byReason.forEach(
+                (reason, blocks) ->
+                        LOG.info(
+                                "retention marked {} blocks of tenant {} ({} bytes) for deletion:"
+                                        + " {}",
+                                blocks.size(),
+                                tenant.id(),
+                                bytes(blocks),
+                                reason));
+    }
+
+    private void measureHolds(TenantId tenant) throws IOException {
+        List<Expired> blocks = expired.of(tenant);
+        for (RetentionState.Cause cause : RetentionState.Cause.values()) {
+            List<BlockMeta> held = new ArrayList<>();
+            Duration remaining = Duration.ZERO;
+            for (RetentionState.Hold hold : ledger.state().retention().holds(tenant)) {
+                if (hold.cause() == cause) {
+                    remaining = holds.remaining(hold);
+                    blocks.stream()
+                            .filter(block -> hold.id().equals(block.expiry().hold()))
+                            .forEach(block -> held.add(block.meta()));
+                }
+            }
+            context.metrics().held(tenant, cause, held, context.sizes().of(held), remaining);
+        }
+    }
+
+    private void logSpared(RetentionPlan.Tenant tenant) {
+        RetentionPolicy policy = tenant.policy().retention();
+        Instant oldest = context.time().now().minus(policy.blocks());
+        List<BlockMeta> spared =
+                tenant.live().stream()
+                        .filter(block -> policy.isSpared(block, ledger.state().retention().since()))
+                        .filter(block -> block.endTime().isBefore(oldest))
+                        .toList();
+        if (!spared.isEmpty() && spareLogged.add(tenant.id())) {
+            LOG.info(
+                    "{} blocks of tenant {} ({} bytes) are older than {}, the default of"
+                            + " backend_worker.compaction.block_retention. They are kept because an"
+                            + " earlier version or Tempo wrote them; set this key to delete them",
+                    spared.size(),
+                    tenant.id(),
+                    bytes(spared),
+                    GoDuration.format(policy.blocks()));
+        }
+    }
+
+    private String bytes(Collection<BlockMeta> blocks) {
+        return "%,d".formatted(context.sizes().of(blocks));
+    }
+
+    private void delete(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
+        List<CompactedBlock> blocks = new ArrayList<>(deleter.obsolete(tenant.id()));
+        if (redactions.isOpen(tenant.id())) {
+            // A block without a successor still tells live-stores to leave out their copy of it.
+            TenantBlocks listed = context.blocks().blocks(tenant.id());
+            blocks.removeIf(block -> !listed.isReplaced(block.meta().blockId()));
+        }
+        for (Expired block : tenant.expired()) {
+            if (!plan.keeps(block.meta())
+                    && !ledger.state().retention().isHeld(block.expiry().hold())) {
+                blocks.add(block.block());
+            }
+        }
+        deleter.delete(tenant.id(), blocks.stream().filter(deleter::isDue).toList());
+    }
+}

@@ -1,0 +1,316 @@
+package io.tempo.backend.scheduler.retention;
+
+import io.tempo.backend.scheduler.state.CompactionPolicy;
+import io.tempo.backend.scheduler.state.Ledger;
+import io.tempo.backend.scheduler.state.Lifetime;
+import io.tempo.backend.scheduler.state.RetentionPolicy;
+import io.tempo.backend.scheduler.state.RetentionState;
+import io.tempo.backend.scheduler.state.RetentionState.Cause;
+import io.tempo.backend.scheduler.state.RetentionState.Hold;
+import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.config.Limits;
+import io.tempo.core.model.GoDuration;
+import io.tempo.core.model.TenantId;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Delays deletion when a changed policy or clock expires much of a tenant's data at once, so that a
+ * mistake can be corrected. Holds are measured in running time, which no wrong clock shortens.
+ *
+ * <p>Any thread may call {@link #trustedTime}; the other methods are for the maintenance thread.
+ */
+public final class RetentionHolds {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RetentionHolds.class);
+
+    /** The share of a tenant's bytes from which an expiry is held. */
+    private static final double BULK_SHARE = 0.1;
+
+    /** A longer outage cannot be told from a clock that is ahead. */
+    private static final Duration SHORT_OUTAGE = Duration.ofMinutes(15);
+
+    private final Ledger ledger;
+    private final SchedulerContext context;
+    private final ClockWatch clock;
+
+    /** Monotonic time of the takeover, or of the last pass that was recorded since. */
+    private volatile long recordedAt;
+
+    private long countedAt;
+
+    public RetentionHolds(Ledger ledger, SchedulerContext context) {
+        this.ledger = ledger;
+        this.context = context;
+        this.clock = new ClockWatch(context.time());
+        this.recordedAt = context.time().nanos();
+        this.countedAt = recordedAt;
+    }
+
+    private RetentionState state() {
+        return ledger.state().retention();
+    }
+
+    boolean isClockSteady() {
+        return clock.isSteady();
+    }
+
+    /** The settings that decide a tenant's retention, as text that changes when they do. */
+    String describe(CompactionPolicy policy) {
+        if (policy.disabled()) {
+            return "compaction_disabled";
+        }
+        RetentionPolicy retention = policy.retention();
+        StringBuilder text = new StringBuilder("block_retention ");
+        text.append(GoDuration.format(retention.blocks()));
+        text.append(retention.key().isEmpty() ? " (default)" : "");
+        for (Limits.TraceRetention rule : retention.traces()) {
+            text.append(
+                    ", trace_retention %s for query #%08x"
+                            .formatted(
+                                    GoDuration.format(rule.retention()), rule.query().hashCode()));
+        }
+        if (retention.maxBytes() > 0) {
+            text.append(", max_bytes ").append(retention.maxBytes());
+        }
+        if (context.settings().maxBytes() > 0) {
+            text.append(", max_bytes of all tenants ").append(context.settings().maxBytes());
+        }
+        return text.toString();
+    }
+
+    /** Whether more time has passed on the wall clock than schedulers have seen pass. */
+    private boolean hasGap(Instant now) {
+        Instant lastPass = state().lastPass();
+        Duration explained =
+                context.settings()
+                        .retentionInterval()
+                        .plus(SHORT_OUTAGE)
+                        .plusNanos(context.time().nanos() - recordedAt);
+        return lastPass != null && now.isAfter(lastPass.plus(explained));
+    }
+
+    /**
+     * The time by which traces must have expired to be dropped from a tenant's blocks. Rewriting a
+     * block cannot be undone, so it waits for holds, and for the pass that may begin one.
+     */
+    public Instant trustedTime(TenantId tenant, CompactionPolicy policy) {
+        Instant now = context.time().now();
+        if (!clock.isSteady() || hasGap(now)) {
+            return Instant.EPOCH;
+        }
+        RetentionState state = state();
+        if (!describe(policy).equals(state.policy(tenant))) {
+            return Instant.EPOCH;
+        }
+        return Stream.concat(Stream.of(now), state.holds(tenant).stream().map(Hold::trustedUntil))
+                .min(Comparator.naturalOrder())
+                .orElseThrow();
+    }
+
+    /**
+     * Adds the running time since the last call to all holds, and ends those that have run out.
+     *
+     * @return whether one has ended
+     */
+    boolean countDown() throws IOException {
+        long now = context.time().nanos();
+        Duration passed = Duration.ofNanos(now - countedAt);
+        countedAt = now;
+        List<Hold> before = state().holds();
+        List<Hold> left = new ArrayList<>();
+        for (Hold hold : before) {
+            if (remaining(hold.after(passed)).isPositive()) {
+                left.add(hold.after(passed));
+            } else {
+                LOG.info("the deletion delay of tenant {} is over", hold.tenant());
+            }
+        }
+        store(state().withHolds(left));
+        return left.size() < before.size();
+    }
+
+    public Duration remaining(Hold hold) {
+        return context.settings().bulkDeleteDelay().minus(hold.elapsed());
+    }
+
+    /**
+     * Begins the holds that a plan calls for, and records the pass. Call it before blocks expire.
+     *
+     * @param isDue whether to record the time of the pass even if nothing has changed
+     */
+    void begin(
+            List<RetentionPlan.Tenant> tenants,
+            RetentionPlan plan,
+            Instant now,
+            boolean clockIsSteady,
+            boolean isDue)
+            throws IOException {
+        RetentionState before = state();
+        boolean gap = clockIsSteady && hasGap(now);
+        String common = describe(context.policy().apply(TenantId.SINGLE_TENANT));
+        Map<String, String> policies = new HashMap<>(Map.of(RetentionState.OTHER_TENANTS, common));
+        List<Hold> holds = new ArrayList<>(before.holds());
+        // Under a common size limit, the policy of one tenant decides on the blocks of others.
+        Optional<String> ofAny =
+                context.settings().maxBytes() == 0
+                        ? Optional.empty()
+                        : tenants.stream().flatMap(t -> change(t).stream()).findFirst();
+        for (RetentionPlan.Tenant tenant : tenants) {
+            String policy = describe(tenant.policy());
+            if (!policy.equals(common)) {
+                policies.put(tenant.id().value(), policy);
+            }
+            Optional<String> change = change(tenant).or(() -> ofAny);
+            boolean changed = change.isPresent();
+            if (!(changed || gap) || context.settings().bulkDeleteDelay().isZero()) {
+                continue;
+            }
+            // No policy is recorded after an upgrade, which can change what a configuration means.
+            boolean first = before.policy(tenant.id()) == null;
+            if (first) {
+                holds.addAll(lostHolds(tenant));
+            }
+            Instant trusted = changed ? Instant.EPOCH : before.lastPass();
+            List<BlockMeta> affected =
+                    affected(tenant, plan, trusted, clockIsSteady ? now : trusted);
+            double bulk = first ? 0 : BULK_SHARE * context.sizes().of(tenant.live());
+            if (context.sizes().of(affected) > bulk || isIncomplete(tenant.id())) {
+                Cause cause = changed ? Cause.POLICY : Cause.CLOCK;
+                String detail =
+                        change.orElseGet(
+                                () ->
+                                        "the clock shows %s, and retention last ran at %s"
+                                                .formatted(seconds(now), seconds(trusted)));
+                holds.add(
+                        new Hold(
+                                UUID.randomUUID(),
+                                tenant.id(),
+                                cause,
+                                detail,
+                                trusted,
+                                Duration.ZERO));
+                warn(tenant, affected, detail);
+            }
+        }
+        RetentionState after = before.withHolds(holds);
+        // With an unsteady clock the pass is incomplete: the next steady one must see the change.
+        boolean recorded = clockIsSteady && (isDue || gap || !policies.equals(before.policies()));
+        store(recorded ? after.withPass(now, policies) : after);
+        if (recorded) {
+            recordedAt = context.time().nanos();
+        }
+    }
+
+    /** Describes how a tenant's policy differs from that of the last pass; empty if it does not. */
+    private Optional<String> change(RetentionPlan.Tenant tenant) {
+        String last = state().policy(tenant.id());
+        String policy = describe(tenant.policy());
+        return policy.equals(last)
+                ? Optional.empty()
+                : Optional.of(
+                        "the policy of tenant %s changed from [%s] to [%s]"
+                                .formatted(
+                                        tenant.id(),
+                                        last == null ? "none recorded" : last,
+                                        policy));
+    }
+
+    /** Restarts the holds that expired blocks name, after the scheduler's state was deleted. */
+    private List<Hold> lostHolds(RetentionPlan.Tenant tenant) {
+        return tenant.expired().stream()
+                .map(block -> block.expiry().hold())
+                .filter(id -> id != null && !state().isHeld(id))
+                .distinct()
+                .map(
+                        id ->
+                                new Hold(
+                                        id,
+                                        tenant.id(),
+                                        Cause.POLICY,
+                                        "the record of an earlier delay was lost",
+                                        Instant.EPOCH,
+                                        Duration.ZERO))
+                .toList();
+    }
+
+    private static Instant seconds(Instant time) {
+        return time.truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    /** The live blocks that expire, or that have traces which expired between two times. */
+    private List<BlockMeta> affected(
+            RetentionPlan.Tenant tenant, RetentionPlan plan, Instant from, Instant to) {
+        if (tenant.policy().disabled()) {
+            return List.of();
+        }
+        List<BlockMeta> affected = new ArrayList<>();
+        for (BlockMeta block : tenant.live()) {
+            Lifetime lifetime = tenant.policy().retention().of(block, state().since());
+            if (!plan.keeps(block) || lifetime.lastExpiry(to).filter(from::isBefore).isPresent()) {
+                affected.add(block);
+            }
+        }
+        return affected;
+    }
+
+    /** Whether blocks of the tenant may be missing from the list, and expire in a later pass. */
+    private boolean isIncomplete(TenantId tenant) {
+        return !context.blocks().known(tenant).missing().isEmpty();
+    }
+
+    private void warn(RetentionPlan.Tenant tenant, List<BlockMeta> affected, String detail) {
+        if (!affected.isEmpty()) {
+            LOG.warn(
+                    "retention expires data in {} of {} blocks of tenant {} ({} bytes) at once: {}."
+                        + " Nothing of it is deleted for {} of running time"
+                        + " (backend_worker.compaction.bulk_delete_delay). If this is a mistake,"
+                        + " correct the configuration or the clock, and the blocks are restored",
+                    affected.size(),
+                    tenant.live().size(),
+                    tenant.id(),
+                    "%,d".formatted(context.sizes().of(affected)),
+                    detail,
+                    GoDuration.format(context.settings().bulkDeleteDelay()));
+        }
+    }
+
+    /** The id of the hold for blocks of a tenant that expire now; null if there is none. */
+    UUID current(TenantId tenant) {
+        List<Hold> holds = state().holds(tenant);
+        return holds.isEmpty() ? null : holds.getLast().id();
+    }
+
+    /** Ends a tenant's holds if they protect nothing, as after a mistake was corrected. */
+    void endIfUnused(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
+        if (current(tenant.id()) != null
+                && tenant.blocks().stream().allMatch(plan::keeps)
+                && affected(tenant, plan, Instant.EPOCH, context.time().now()).isEmpty()
+                && !isIncomplete(tenant.id())) {
+            List<Hold> others = new ArrayList<>(state().holds());
+            others.removeIf(hold -> hold.tenant().equals(tenant.id()));
+            store(state().withHolds(others));
+        }
+    }
+
+    private void store(RetentionState retention) throws IOException {
+        if (!retention.equals(state())) {
+            ledger.change(state -> state.with(retention));
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package io.tempo.backend.scheduler.retention;
+
+import io.tempo.backend.scheduler.retention.ExpiredBlocks.Expired;
+import io.tempo.backend.scheduler.state.BlockSizes;
+import io.tempo.backend.scheduler.state.CompactionPolicy;
+import io.tempo.backend.scheduler.state.RetentionPolicy;
+import io.tempo.backend.scheduler.state.RetentionState;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.GoDuration;
+import io.tempo.core.model.TenantId;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Decides which blocks the policies do not keep, by age and then by size. Live and expired blocks
+ * are judged together, so that one decision both expires and restores.
+ */
+public final class RetentionPlan {
+
+    private final Map<UUID, String> reasons = new HashMap<>();
+    private final BlockSizes sizes;
+
+    /** The policy and the blocks of a tenant. */
+    record Tenant(
+            TenantId id, CompactionPolicy policy, List<BlockMeta> live, List<Expired> expired) {
+
+        /** Live and expired blocks. A block whose rename was interrupted is both. */
+        Set<BlockMeta> blocks() {
+            Set<BlockMeta> all = new HashSet<>(live);
+            expired.forEach(block -> all.add(block.meta()));
+            return all;
+        }
+    }
+
+    /**
+     * Plans a pass.
+     *
+     * @param maxBytes of all tenants together, 0 for no limit. Tenants with compaction disabled do
+     *     not count: their excess would cost the others their blocks
+     * @param since as {@link RetentionState#since}
+     * @param clockIsSteady if false, no live block expires by age
+     */
+    public RetentionPlan(
+            List<Tenant> tenants,
+            BlockSizes sizes,
+            long maxBytes,
+            Instant since,
+            Instant now,
+            boolean clockIsSteady) {
+        this.sizes = sizes;
+        List<BlockMeta> keptOfAll = new ArrayList<>();
+        for (Tenant tenant : tenants) {
+            if (tenant.policy().disabled()) {
+                continue;
+            }
+            RetentionPolicy policy = tenant.policy().retention();
+            Set<BlockMeta> spared = clockIsSteady ? Set.of() : new HashSet<>(tenant.live());
+            List<BlockMeta> kept = new ArrayList<>();
+            String reason = ageReason(policy);
+            for (BlockMeta block : tenant.blocks()) {
+                if (policy.of(block, since).isOver(now) && !spared.contains(block)) {
+                    reasons.put(block.blockId(), reason);
+                } else {
+                    kept.add(block);
+                }
+            }
+            keptOfAll.addAll(limit(kept, policy.maxBytes(), "the tenant's compaction.max_bytes"));
+        }
+        limit(keptOfAll, maxBytes, "backend_worker.compaction.max_bytes");
+    }
+
+    private static String ageReason(RetentionPolicy policy) {
+        return "%s is %s%s"
+                .formatted(
+                        policy.key().isEmpty()
+                                ? "the default of backend_worker.compaction.block_retention"
+                                : policy.key(),
+                        GoDuration.format(policy.blocks()),
+                        policy.traces().isEmpty() ? "" : ", and no trace_retention is longer");
+    }
+
+    /** Rejects the oldest blocks until the rest fits, and returns the rest. */
+    private List<BlockMeta> limit(List<BlockMeta> blocks, long maxBytes, String key) {
+        long excess = sizes.of(blocks) - maxBytes;
+        if (maxBytes == 0 || excess <= 0) {
+            return blocks;
+        }
+        String reason = "%s is %,d bytes".formatted(key, maxBytes);
+        List<BlockMeta> byAge = oldestFirst(blocks);
+        int next = 0;
+        for (; excess > 0; next++) {
+            reasons.put(byAge.get(next).blockId(), reason);
+            excess -= sizes.of(byAge.get(next));
+        }
+        return byAge.subList(next, byAge.size());
+    }
+
+    boolean keeps(BlockMeta block) {
+        return !reasons.containsKey(block.blockId());
+    }
+
+    /** The limit that a block exceeds; null if it is kept. */
+    String reason(BlockMeta block) {
+        return reasons.get(block.blockId());
+    }
+
+    /** Sorts by end time; ties are broken by id, so that all passes agree. */
+    public static List<BlockMeta> oldestFirst(Collection<BlockMeta> blocks) {
+        return blocks.stream()
+                .sorted(Comparator.comparing(BlockMeta::endTime).thenComparing(BlockMeta::blockId))
+                .toList();
+    }
+}

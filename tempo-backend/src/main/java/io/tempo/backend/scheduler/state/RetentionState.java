@@ -1,0 +1,89 @@
+package io.tempo.backend.scheduler.state;
+
+import io.tempo.backend.scheduler.retention.RetentionHolds;
+import io.tempo.core.model.TenantId;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * The stored state of retention. Immutable.
+ *
+ * @param since the default retention applies only to blocks that end later; null before the first
+ *     pass
+ * @param lastPass wall-clock time of the last recorded pass; null before the first
+ * @param policies {@linkplain RetentionHolds#describe descriptions} of the policies of that pass,
+ *     by tenant; {@link #OTHER_TENANTS} stands for tenants without an entry
+ * @param holds oldest first
+ */
+public record RetentionState(
+        Instant since, Instant lastPass, Map<String, String> policies, List<Hold> holds) {
+
+    public static final String OTHER_TENANTS = "";
+    static final RetentionState NONE = new RetentionState(null, null, Map.of(), List.of());
+
+    /** The change that made many blocks expire at once. */
+    public enum Cause {
+        POLICY,
+        CLOCK;
+
+        String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /**
+     * A delay of a tenant's deletions.
+     *
+     * @param detail describes the change for operators
+     * @param trustedUntil only traces that had expired by then are dropped from blocks meanwhile
+     * @param elapsed running time of schedulers since the hold began
+     */
+    public record Hold(
+            UUID id,
+            TenantId tenant,
+            Cause cause,
+            String detail,
+            Instant trustedUntil,
+            Duration elapsed) {
+
+        public Hold after(Duration more) {
+            return new Hold(id, tenant, cause, detail, trustedUntil, elapsed.plus(more));
+        }
+    }
+
+    public RetentionState {
+        policies = Map.copyOf(policies);
+        holds = List.copyOf(holds);
+    }
+
+    /** The tenant's policy in the last pass; null before the first pass. */
+    public String policy(TenantId tenant) {
+        return policies.getOrDefault(tenant.value(), policies.get(OTHER_TENANTS));
+    }
+
+    public List<Hold> holds(TenantId tenant) {
+        return holds.stream().filter(hold -> hold.tenant().equals(tenant)).toList();
+    }
+
+    /** Whether a hold is still in force; false for null. */
+    public boolean isHeld(UUID hold) {
+        return holds.stream().anyMatch(candidate -> candidate.id().equals(hold));
+    }
+
+    public RetentionState withSince(Instant time) {
+        return new RetentionState(time, lastPass, policies, holds);
+    }
+
+    public RetentionState withPass(Instant time, Map<String, String> newPolicies) {
+        return new RetentionState(since, time, newPolicies, holds);
+    }
+
+    public RetentionState withHolds(List<Hold> newHolds) {
+        return new RetentionState(since, lastPass, policies, newHolds);
+    }
+}

@@ -1,0 +1,66 @@
+package io.tempo.backend.scheduler.state;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.core.config.Config;
+import io.tempo.core.config.StorageBackend;
+import io.tempo.core.config.StorageConfig;
+import io.tempo.core.config.schema.HostName;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockStore;
+
+import java.time.Clock;
+import java.util.function.Function;
+
+/**
+ * The dependencies that all parts of the scheduler share.
+ *
+ * @param blocks of {@code store}, updated by the poller and by the scheduler's own changes
+ * @param process names this process and its disk to the others; stays the same across restarts
+ */
+public record SchedulerContext(
+        SchedulerSettings settings,
+        Function<TenantId, CompactionPolicy> policy,
+        BlockStore store,
+        BlockList blocks,
+        BlockSizes sizes,
+        Time time,
+        SchedulerMetrics metrics,
+        RecentSpans recent,
+        Disk disk,
+        String process) {
+
+    /**
+     * The context of a scheduler in this process.
+     *
+     * @param blocks of the store; the caller keeps polling it
+     * @param policy of each tenant; not cached
+     * @param recent spans that are not in stored blocks yet
+     */
+    public static SchedulerContext of(
+            Config config,
+            Function<TenantId, CompactionPolicy> policy,
+            BlockStore store,
+            BlockList blocks,
+            RecentSpans recent,
+            Clock clock,
+            MeterRegistry registry) {
+        StorageConfig.Trace storage = config.storage().trace();
+        return new SchedulerContext(
+                SchedulerSettings.of(config),
+                policy,
+                store,
+                blocks,
+                new BlockSizes(store.objects()),
+                new Time(clock, System::nanoTime),
+                new SchedulerMetrics(registry),
+                recent,
+                storage.backend() == StorageBackend.LOCAL
+                        ? Disk.of(storage.local().path())
+                        : Disk.ENDLESS,
+                HostName.get()
+                        + ":"
+                        + config.liveStore().wal().path().toAbsolutePath().normalize());
+    }
+}

@@ -1,0 +1,108 @@
+package io.tempo.backend.scheduler.state;
+
+import io.tempo.backend.scheduler.retention.RetentionHolds;
+import io.tempo.core.config.BackendSchedulerConfig;
+import io.tempo.core.config.Config;
+import io.tempo.core.config.LiveStoreConfig;
+import io.tempo.core.config.RetentionConfig;
+import io.tempo.core.config.Target;
+
+import java.time.Duration;
+
+/**
+ * The scheduler's configuration.
+ *
+ * @param limits of merges
+ * @param manyBlocks with more live blocks of all tenants, small ones are merged in {@link
+ *     WideWindows}
+ * @param maxJobsPerTenant merges of a tenant that are planned at a time
+ * @param minCycleInterval from one plan to the next
+ * @param receivedBlocksInterval how often new blocks of received data join the plan
+ * @param deadJobTimeout after which a job is given up although its worker is alive
+ * @param maintenanceInterval how often jobs are checked and blocks expire
+ * @param rememberedJobs how long finished jobs are shown
+ * @param retentionInterval how often files are deleted
+ * @param compactedRetention how long the files of compacted blocks stay
+ * @param retentionConcurrency blocks that are deleted at a time
+ * @param maxBytes of the blocks of all tenants; 0 for no limit
+ * @param bulkDeleteDelay the length of a {@linkplain RetentionHolds hold}
+ * @param leastFreeBytes of the blocks' disk; with less, live-stores are about to refuse spans
+ * @param linked how long live-stores keep a block, with hard links to its files
+ * @param listPropagation how long other processes may read blocks that were replaced
+ * @param monolithic whether this process has its own live-store and answers queries itself
+ */
+public record SchedulerSettings(
+        MergeLimits limits,
+        int manyBlocks,
+        int maxJobsPerTenant,
+        Duration minCycleInterval,
+        Duration receivedBlocksInterval,
+        Duration deadJobTimeout,
+        Duration maintenanceInterval,
+        Duration rememberedJobs,
+        Duration retentionInterval,
+        Duration compactedRetention,
+        int retentionConcurrency,
+        long maxBytes,
+        Duration bulkDeleteDelay,
+        long leastFreeBytes,
+        Duration linked,
+        Duration listPropagation,
+        boolean monolithic) {
+
+    /** Queries may be planned with a list of blocks that is this many polls old. */
+    private static final int POLLS = 4;
+
+    private static final int DEFAULT_CONCURRENCY = 10;
+
+    /** Far below the limit of the block list, which replaced blocks count towards as well. */
+    public static final int MANY_BLOCKS = 20_000;
+
+    /** As configured. */
+    public static SchedulerSettings of(Config config) {
+        return of(config, MANY_BLOCKS);
+    }
+
+    public static SchedulerSettings of(Config config, int manyBlocks) {
+        BackendSchedulerConfig scheduler = config.backendScheduler();
+        BackendSchedulerConfig.Compaction provider = scheduler.provider().compaction();
+        RetentionConfig worker = config.backendWorker().compaction();
+        LiveStoreConfig live = config.liveStore();
+        Duration poll = config.storage().trace().blocklistPoll();
+        return new SchedulerSettings(
+                new MergeLimits(
+                        provider.compaction().compactionWindow(),
+                        provider.compaction().maxCompactionObjects(),
+                        provider.compaction().maxBlockBytes(),
+                        provider.minInputBlocks(),
+                        provider.maxInputBlocks(),
+                        provider.maxCompactionLevel()),
+                manyBlocks,
+                provider.maxJobsPerTenant(),
+                provider.minCycleInterval(),
+                poll,
+                scheduler.work().deadJobTimeout(),
+                scheduler.maintenanceInterval(),
+                scheduler.work().pruneAge(),
+                scheduler.provider().retention().interval(),
+                longer(worker.compactedBlockRetention(), poll.multipliedBy(POLLS)),
+                worker.retentionConcurrency() == 0
+                        ? DEFAULT_CONCURRENCY
+                        : worker.retentionConcurrency(),
+                worker.maxBytes(),
+                worker.bulkDeleteDelay(),
+                2 * live.maxBlockBytes() * live.completeBlockConcurrency(),
+                live.completeBlockTimeout().plus(live.blockReclaimGrace()),
+                poll.multipliedBy(POLLS),
+                config.target() == Target.ALL);
+    }
+
+    /** How long the live-stores of other processes keep spans after these are in blocks. */
+    public Duration liveStoreCopies() {
+        return monolithic ? Duration.ZERO : linked.plus(listPropagation);
+    }
+
+    private static Duration longer(Duration a, Duration b) {
+        return a.compareTo(b) < 0 ? b : a;
+    }
+}
