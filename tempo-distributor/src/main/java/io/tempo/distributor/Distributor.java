@@ -92,6 +92,26 @@ public final class Distributor {
         }
     }
 
+    /**
+     * The sizes of request, in bytes, that a tenant's rate limit lets pass.
+     *
+     * @param now at this moment
+     * @param burst after any wait
+     */
+    record Allowance(long now, long burst) {}
+
+    /** For receivers that can wait for the rate limit instead of being refused. */
+    Allowance allowance(TenantId tenant) {
+        IngestionLimits limit = limits.apply(tenant);
+        long burst = limit.burstBytes();
+        return new Allowance(limiter(tenant, limit).available(limit.ownRateBytes(), burst), burst);
+    }
+
+    private RateLimiter limiter(TenantId tenant, IngestionLimits limit) {
+        return limiters.computeIfAbsent(
+                tenant, t -> new RateLimiter(System::nanoTime, limit.burstBytes()));
+    }
+
     private Receipt push(TenantId tenant, WireFormat.OtlpRequest request, Transport transport)
             throws RequestException {
         int length = request.length();
@@ -142,10 +162,7 @@ public final class Distributor {
                     "RATE_LIMITED: a request of %d bytes can never pass: tenant %s may send %d at once (ingestion.burst_size_bytes). Send smaller batches, or raise the limit"
                             .formatted(bytes, tenant, limit.burstBytes()));
         }
-        RateLimiter limiter =
-                limiters.computeIfAbsent(
-                        tenant, t -> new RateLimiter(System::nanoTime, limit.burstBytes()));
-        if (limiter.tryAcquire(bytes, limit.ownRateBytes(), limit.burstBytes())) {
+        if (limiter(tenant, limit).tryAcquire(bytes, limit.ownRateBytes(), limit.burstBytes())) {
             return;
         }
         metrics.discarded(tenant, "rate_limited", spans);

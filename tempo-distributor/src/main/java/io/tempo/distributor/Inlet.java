@@ -52,6 +52,11 @@ final class Inlet {
         return distributor.ingest(tenant, request, transport);
     }
 
+    /** As {@link Distributor#allowance}. */
+    Distributor.Allowance allowance(TenantId tenant) {
+        return distributor.allowance(tenant);
+    }
+
     /** Counts and logs a message that is refused before its spans can be counted. */
     void refused(String reason) {
         transport.refusedMessages().increment();

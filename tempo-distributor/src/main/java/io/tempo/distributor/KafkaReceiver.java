@@ -1,34 +1,34 @@
 package io.tempo.distributor;
 
+import static io.tempo.distributor.KafkaReceiverSettings.BROKER_TIME;
+
+import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.Uninterruptibles;
 
-import io.grpc.Status;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.KafkaReceiverConfig;
-import io.tempo.core.ingest.kafka.KafkaClientSettings;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
-import io.tempo.core.otlp.ProtoWriter;
 import io.tempo.core.server.RequestException;
-import io.tempo.core.tls.ClientTls;
 import io.tempo.distributor.format.OtlpAssembler;
 
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -37,26 +37,25 @@ import java.util.concurrent.CountDownLatch;
 /**
  * Consumes topics whose records are messages of spans, as an OpenTelemetry Collector's Kafka
  * exporter writes them. Offsets are committed after the spans are stored, so delivery is at least
- * once. While the distributor refuses temporarily, consumption waits. A record that can never be
- * stored is skipped, counted and logged.
+ * once. A record that can never be stored is skipped, counted and logged.
+ *
+ * <p>A partition whose records have to wait is paused. The consumer keeps polling meanwhile, or it
+ * would be removed from its group and could commit nothing.
  */
 final class KafkaReceiver implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(KafkaReceiver.class);
 
     private static final Duration POLL_TIME = Duration.ofMillis(500);
-    private static final Duration BROKER_TIME = Duration.ofSeconds(5);
+    private static final Duration POLL_TIME_WITH_BACKLOG = Duration.ofMillis(100);
+    private static final Duration TOPIC_CHECK_INTERVAL = Duration.ofMinutes(1);
     private static final BackoffConfig RETRIES =
             new BackoffConfig(Duration.ofMillis(100), Duration.ofSeconds(10));
 
-    /** Small records are stored together, since each write waits for a disk or a broker. */
-    private static final int REQUEST_BYTES = 1 << 20;
-
-    private static final int FETCH_BYTES = 16 << 20;
-
+    private final String key;
     private final Map<String, Object> settings;
-    private final List<String> topics;
-    private final TenantId tenant;
+    private final KafkaTopics topics;
+    private final KafkaTenants tenants;
     private final Inlet inlet;
     private final CountDownLatch stop = new CountDownLatch(1);
     private final Thread thread;
@@ -65,65 +64,30 @@ final class KafkaReceiver implements AutoCloseable {
     /**
      * Starts to consume; does not wait for the brokers.
      *
-     * @throws IOException as {@link #settings}
+     * @param key of the receiver's block
+     * @throws IOException as {@link #check}
      */
-    KafkaReceiver(String key, KafkaReceiverConfig config, TenantId tenant, Inlet inlet)
+    KafkaReceiver(String key, KafkaReceiverConfig config, KafkaTenants tenants, Inlet inlet)
             throws IOException {
-        this.settings = settings(key, config);
-        this.topics = config.effectiveTopics();
-        this.tenant = tenant;
+        this.key = key;
+        this.settings = KafkaReceiverSettings.of(key, config);
+        this.topics = new KafkaTopics(key, config);
+        this.tenants = tenants;
         this.inlet = inlet;
         thread = Thread.ofPlatform().name("kafka-receiver").daemon().start(this::run);
     }
 
     /**
-     * The settings of the consumer.
+     * Checks a receiver's block without connecting.
      *
-     * @param key of the receiver's block
      * @throws IOException or {@link IllegalArgumentException} naming a key whose value cannot be
      *     used
      */
-    static Map<String, Object> settings(String key, KafkaReceiverConfig config) throws IOException {
-        if (config.heartbeatInterval().compareTo(config.sessionTimeout()) >= 0) {
-            throw new IOException(key + ".heartbeat_interval must be less than session_timeout");
-        }
-        Map<String, Object> settings =
-                KafkaClientSettings.connection(config.brokers(), config.clientId(), BROKER_TIME);
-        KafkaClientSettings.secure(settings, login(key, config.auth()), tls(key, config));
-        settings.put(ConsumerConfig.GROUP_ID_CONFIG, config.groupId());
-        settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, config.initialOffset());
-        settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
-        settings.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
-        settings.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
-        settings.put(ConsumerConfig.CLIENT_RACK_CONFIG, config.rackId());
-        settings.put(
-                ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, (int) config.sessionTimeout().toMillis());
-        settings.put(
-                ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG,
-                (int) config.heartbeatInterval().toMillis());
-        settings.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
-        settings.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
-        return settings;
-    }
-
-    private static Map<String, Object> login(String key, KafkaReceiverConfig.Auth auth) {
-        String prefix = key + (auth.sasl().isPresent() ? ".auth.sasl." : ".auth.plain_text.");
-        return auth.sasl()
-                .or(auth::plainText)
-                .map(
-                        s ->
-                                KafkaClientSettings.sasl(
-                                        prefix, s.mechanism(), s.username(), s.password()))
-                .orElse(Map.of());
-    }
-
-    private static Optional<ClientTls> tls(String key, KafkaReceiverConfig config)
+    static void check(String key, KafkaReceiverConfig config, boolean requiresTokens)
             throws IOException {
-        String block = key + (config.tls().isPresent() ? ".tls" : ".auth.tls");
-        Optional<KafkaReceiverConfig.Tls> tls = config.tls().or(config.auth()::tls);
-        return tls.isEmpty() || tls.get().insecure()
-                ? Optional.empty()
-                : Optional.of(ClientTls.of(block, tls.get()));
+        var _ = new KafkaTenants(key, config, /* multitenancy= */ false, requiresTokens);
+        var _ = new KafkaTopics(key, config);
+        KafkaReceiverSettings.of(key, config);
     }
 
     private void run() {
@@ -131,7 +95,7 @@ final class KafkaReceiver implements AutoCloseable {
             try {
                 Consumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings);
                 try {
-                    consume(consumer);
+                    new Session(consumer).consume();
                 } finally {
                     consumer.close(CloseOptions.timeout(BROKER_TIME));
                 }
@@ -142,86 +106,114 @@ final class KafkaReceiver implements AutoCloseable {
                         topics,
                         e.toString());
             }
-        } while (pause(++failures));
+        } while (!Uninterruptibles.awaitUninterruptibly(stop, RETRIES.after(++failures)));
     }
 
-    private void consume(Consumer<byte[], byte[]> consumer) {
-        consumer.subscribe(topics);
-        Set<TopicPartition> committed = Set.of();
-        while (stop.getCount() > 0) {
-            ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIME);
-            if (!store(records)) {
-                return;
-            }
-            // A new partition is committed without records too: with initial_offset latest, a
-            // restart would otherwise skip the records that came in between.
-            Set<TopicPartition> assigned = consumer.assignment();
-            if (!records.isEmpty() || !assigned.equals(committed)) {
-                assigned.forEach(partition -> consumer.position(partition, BROKER_TIME));
-                consumer.commitSync(BROKER_TIME);
-                committed = Set.copyOf(assigned);
-                failures = 0;
+    /** The work of one consumer. */
+    private final class Session implements ConsumerRebalanceListener {
+
+        private final Consumer<byte[], byte[]> consumer;
+        private final KafkaBacklog backlog = new KafkaBacklog(inlet);
+        private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
+
+        /** The first check comes when the consumer has had time to join its group. */
+        private long topicCheckNanos = System.nanoTime() + BROKER_TIME.toNanos();
+
+        Session(Consumer<byte[], byte[]> consumer) {
+            this.consumer = consumer;
+        }
+
+        void consume() {
+            topics.subscribe(consumer, this);
+            while (stop.getCount() > 0) {
+                consumer.poll(backlog.isEmpty() ? POLL_TIME : POLL_TIME_WITH_BACKLOG)
+                        .forEach(this::add);
+                backlog.store();
+                Map<TopicPartition, Long> waiting = backlog.firstOffsets();
+                commit(waiting);
+                Set<TopicPartition> assigned = consumer.assignment();
+                Set<TopicPartition> paused = backlog.isFull() ? assigned : waiting.keySet();
+                consumer.pause(paused);
+                consumer.resume(Sets.difference(consumer.paused(), paused));
+                if (System.nanoTime() - topicCheckNanos > 0) {
+                    warnOfMissingTopics();
+                    topicCheckNanos = System.nanoTime() + TOPIC_CHECK_INTERVAL.toNanos();
+                }
             }
         }
-    }
 
-    /** Returns false if the receiver was stopped before all records were stored. */
-    private boolean store(ConsumerRecords<byte[], byte[]> records) {
-        List<WireFormat.OtlpRequest> pending = new ArrayList<>();
-        long bytes = 0;
-        for (ConsumerRecord<byte[], byte[]> record : records) {
+        private void add(ConsumerRecord<byte[], byte[]> record) {
+            TopicPartition partition = new TopicPartition(record.topic(), record.partition());
             byte[] value = record.value() == null ? new byte[0] : record.value();
             try {
+                TenantId tenant = tenants.of(record.headers());
                 WireFormat.OtlpRequest request =
                         inlet.format().toOtlp(value, value.length, OtlpAssembler.Memory.UNLIMITED);
                 // A malformed request must not be joined with sound ones.
                 OtlpScanner.scan(request.bytes(), 0, request.length());
-                pending.add(request);
-                bytes += request.length();
-            } catch (RequestException | OtlpException e) {
+                backlog.add(tenant, partition, record.offset(), request);
+            } catch (RequestException | OtlpException | IllegalArgumentException e) {
                 inlet.refused(
-                        "skipped offset %d of %s-%d: %s"
-                                .formatted(
-                                        record.offset(),
-                                        record.topic(),
-                                        record.partition(),
-                                        e.getMessage()));
-            }
-            if (bytes >= REQUEST_BYTES) {
-                if (!store(pending)) {
-                    return false;
-                }
-                pending.clear();
-                bytes = 0;
+                        "skipped offset %d of %s: %s"
+                                .formatted(record.offset(), partition, e.getMessage()));
             }
         }
-        return pending.isEmpty() || store(pending);
-    }
 
-    private boolean store(List<WireFormat.OtlpRequest> requests) {
-        ProtoWriter joined = new ProtoWriter(0);
-        requests.forEach(request -> joined.raw(request.bytes(), 0, request.length()));
-        for (int attempt = 1; ; attempt++) {
+        /**
+         * Commits each partition up to its first waiting record. A new partition is committed
+         * without records too: with {@code initial_offset: latest}, a restart would otherwise skip
+         * the records that came in between.
+         */
+        private void commit(Map<TopicPartition, Long> waiting) {
+            Map<TopicPartition, OffsetAndMetadata> changed = new HashMap<>();
+            for (TopicPartition partition : consumer.assignment()) {
+                position(partition)
+                        .map(next -> new OffsetAndMetadata(waiting.getOrDefault(partition, next)))
+                        .filter(offset -> !offset.equals(committed.get(partition)))
+                        .ifPresent(offset -> changed.put(partition, offset));
+            }
+            if (!changed.isEmpty()) {
+                consumer.commitSync(changed, BROKER_TIME);
+                committed.putAll(changed);
+                failures = 0;
+            }
+        }
+
+        /** Empty while it is being looked up; a partition without a leader delays no other. */
+        private Optional<Long> position(TopicPartition partition) {
             try {
-                inlet.store(tenant, new WireFormat.OtlpRequest(joined.array(), joined.size()));
-                return true;
-            } catch (RequestException e) {
-                if (e.code() == Status.Code.INVALID_ARGUMENT) {
-                    // Counted and logged. Alone, each may fit the tenant's burst size.
-                    return requests.size() == 1
-                            || e.httpStatus() != 413
-                            || requests.stream().allMatch(one -> store(List.of(one)));
-                }
-            }
-            if (!pause(attempt)) {
-                return false;
+                return Optional.of(consumer.position(partition, Duration.ZERO));
+            } catch (TimeoutException unknown) {
+                return Optional.empty();
             }
         }
-    }
 
-    /** Waits after a failure; returns false if the receiver is stopped. */
-    private boolean pause(int failuresInARow) {
-        return !Uninterruptibles.awaitUninterruptibly(stop, RETRIES.after(failuresInARow));
+        private void warnOfMissingTopics() {
+            try {
+                for (String topic : topics.missing(consumer, BROKER_TIME)) {
+                    log.warn(
+                            "{}: the brokers have no topic {}; it is consumed once it exists",
+                            key,
+                            topic);
+                }
+            } catch (TimeoutException e) {
+                log.warn(
+                        "{}: no answer from the brokers at {}, will retry",
+                        key,
+                        settings.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG));
+            }
+        }
+
+        @Override
+        public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+            backlog.remove(partitions);
+            partitions.forEach(committed::remove);
+        }
+
+        @Override
+        public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+            // They are read from their committed offsets.
+        }
     }
 
     /** Stops after the records that are being stored, and leaves the consumer group. */

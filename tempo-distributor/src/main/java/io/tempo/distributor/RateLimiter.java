@@ -18,12 +18,17 @@ final class RateLimiter {
         this.lastNanos = nanoClock.getAsLong();
     }
 
-    /** Takes {@code bytes} out of the bucket if it holds them, at the limits given now. */
-    synchronized boolean tryAcquire(long bytes, long ratePerSecond, long burst) {
+    /** The bytes that the bucket holds, at the limits given now. */
+    synchronized long available(long ratePerSecond, long burst) {
         long now = nanoClock.getAsLong();
         tokens = Math.min(burst, tokens + (now - lastNanos) * 1e-9 * ratePerSecond);
         lastNanos = now;
-        if (bytes > tokens) {
+        return (long) tokens;
+    }
+
+    /** Takes {@code bytes} out of the bucket if it holds them, at the limits given now. */
+    synchronized boolean tryAcquire(long bytes, long ratePerSecond, long burst) {
+        if (bytes > available(ratePerSecond, burst)) {
             return false;
         }
         tokens -= bytes;

@@ -75,10 +75,8 @@ public final class Receivers implements AutoCloseable {
                 switch (receiver) {
                     case ReceiverSpec.Http http -> ReceiverServers.tls(http, http.server().tls());
                     case ReceiverSpec.Grpc grpc -> ReceiverServers.tls(grpc, grpc.server().tls());
-                    case ReceiverSpec.Kafka kafka -> {
-                        checkTenant(kafka, kafka.consumer().tenant(), requiresTokens);
-                        KafkaReceiver.settings(kafka.key(), kafka.consumer());
-                    }
+                    case ReceiverSpec.Kafka kafka ->
+                            KafkaReceiver.check(kafka.key(), kafka.consumer(), requiresTokens);
                     case ReceiverSpec.Udp udp -> checkTenant(udp, udp.socket().tenant(), requiresTokens);
                 }
             } catch (IOException | IllegalArgumentException e) {
@@ -90,7 +88,7 @@ public final class Receivers implements AutoCloseable {
     /**
      * Starts the configured receivers. After a failure, {@link #close} stops those that started.
      *
-     * @param multitenancy whether UDP and Kafka receivers write to their configured tenant
+     * @param multitenancy whether UDP and Kafka receivers write to tenants of their own
      * @throws IOException naming a port that is taken, or a key whose file cannot be used
      */
     public void start(ReceiversConfig config, boolean multitenancy) throws IOException {
@@ -153,10 +151,12 @@ public final class Receivers implements AutoCloseable {
     }
 
     private void start(ReceiverSpec.Kafka kafka, boolean multitenancy) throws IOException {
-        Optional<TenantId> tenant = tenant(kafka, kafka.consumer().tenant(), multitenancy);
-        if (tenant.isPresent()) {
+        KafkaTenants tenants =
+                new KafkaTenants(
+                        kafka.key(), kafka.consumer(), multitenancy, gate.requiresTokens());
+        if (!tenants.isEmpty()) {
             Inlet inlet = new Inlet(distributor, kafka, "kafka", kafka.wire());
-            others.add(new KafkaReceiver(kafka.key(), kafka.consumer(), tenant.get(), inlet));
+            others.add(new KafkaReceiver(kafka.key(), kafka.consumer(), tenants, inlet));
         }
     }
 

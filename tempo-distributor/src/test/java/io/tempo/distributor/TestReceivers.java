@@ -2,6 +2,7 @@ package io.tempo.distributor;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.KafkaReceiverConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.server.Gate;
 import io.tempo.core.server.MemoryBudget;
@@ -28,6 +29,13 @@ final class TestReceivers implements AutoCloseable {
         distributor = new Distributor(sink, tenant -> limits, config.distributor(), registry);
         receivers = new Receivers(distributor, Gate.open(multitenancy), budget);
         receivers.start(config.distributor().receivers(), multitenancy);
+    }
+
+    /** The configuration of a Kafka receiver with these keys. */
+    static KafkaReceiverConfig kafkaConfig(String keys) {
+        Config config = ConfigLoader.fromYaml("distributor: {receivers: {kafka: {" + keys + "}}}");
+        return ((ReceiverSpec.Kafka) ReceiverSpec.all(config.distributor().receivers()).getFirst())
+                .consumer();
     }
 
     int port(String name) {

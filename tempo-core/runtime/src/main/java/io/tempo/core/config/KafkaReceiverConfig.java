@@ -13,11 +13,13 @@ import java.util.Optional;
  *
  * @param brokers host:port
  * @param initialOffset {@code earliest} or {@code latest}: where a new consumer group begins
- * @param tenant of all records; "" if it is not set
+ * @param tenant of the records that name none; "" if it is not set
+ * @param tenantFromHeader whether records may name their tenant; empty if it is not set
  */
 public record KafkaReceiverConfig(
         List<String> brokers,
         String tenant,
+        Optional<Boolean> tenantFromHeader,
         String topic,
         String encoding,
         Traces traces,
@@ -35,9 +37,14 @@ public record KafkaReceiverConfig(
         return new KafkaReceiverConfig(
                 s.texts("brokers"),
                 s.text("tenant"),
+                s.optionalBool("tenant_from_header"),
                 s.text("topic"),
                 s.text("encoding"),
-                new Traces(traces.texts("topics"), traces.text("topic"), traces.text("encoding")),
+                new Traces(
+                        traces.texts("topics"),
+                        traces.texts("exclude_topics"),
+                        traces.text("topic"),
+                        traces.text("encoding")),
                 s.text("group_id"),
                 s.text("client_id"),
                 s.text("rack_id"),
@@ -61,7 +68,8 @@ public record KafkaReceiverConfig(
     }
 
     /** Block {@code traces}; empty values are not set. */
-    public record Traces(List<String> topics, String topic, String encoding) {}
+    public record Traces(
+            List<String> topics, List<String> excludeTopics, String topic, String encoding) {}
 
     /** Block {@code auth}. */
     public record Auth(Optional<Sasl> sasl, Optional<Sasl> plainText, Optional<Tls> tls) {

@@ -337,7 +337,7 @@ final class Checks {
             }
         }
         if (keys.containsKey("tenant")) {
-            receiverTenant(path, block.text("tenant"));
+            receiverTenant(path, block);
         }
         if (keys.containsKey("endpoint") || keys.containsKey("tenant")) {
             return 1;
@@ -351,14 +351,19 @@ final class Checks {
         return count;
     }
 
-    private void receiverTenant(String receiver, String tenant) {
+    private void receiverTenant(String receiver, Section block) {
+        String tenant = block.text("tenant");
+        boolean fromHeader =
+                block.schema().children().containsKey("tenant_from_header")
+                        && block.optionalBool("tenant_from_header").orElse(true);
         if (!tenant.isEmpty()) {
             try {
                 TenantId.parse(tenant);
             } catch (IllegalArgumentException e) {
                 error(receiver + ".tenant", e.getMessage());
             }
-        } else if (distributes()
+        } else if (!fromHeader
+                && distributes()
                 && (values.bool("multitenancy_enabled") || values.bool("auth_enabled"))) {
             warn(receiver, "is disabled: its messages cannot name a tenant, so set its key tenant");
         }
