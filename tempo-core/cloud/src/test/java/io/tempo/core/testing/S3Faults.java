@@ -75,7 +75,7 @@ public final class S3Faults implements AutoCloseable {
      *
      * @param status with its name, as {@code 400 Bad Request}
      * @param header a line without its end; "" for none
-     * @param body in XML
+     * @param body in XML, unless the header is a {@code Content-Type}
      */
     public record Refusal(String status, String header, String body) {
 
@@ -202,7 +202,9 @@ public final class S3Faults implements AutoCloseable {
                         + status
                         + "\r\n"
                         + "ETag: \"0\"\r\n"
-                        + "Content-Type: application/xml\r\n"
+                        + (status.contains("Content-Type:")
+                                ? ""
+                                : "Content-Type: application/xml\r\n")
                         + "Connection: close\r\n"
                         + "Content-Length: "
                         + body.length()

@@ -86,7 +86,8 @@ final class AzureConnection {
                         .httpClient(http)
                         .retryOptions(
                                 new RequestRetryOptions(null, 1, (Duration) null, null, null, null))
-                        .addPolicy(new Timing(metrics));
+                        .addPolicy(new Timing(metrics))
+                        .addPolicy(new AzureFailures.ForeignErrors());
         try {
             if (config.useFederatedToken()) {
                 client.credential(workloadIdentity(block, environment, http));

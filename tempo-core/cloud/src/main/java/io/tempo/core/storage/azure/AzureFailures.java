@@ -3,11 +3,18 @@ package io.tempo.core.storage.azure;
 import com.azure.core.exception.HttpResponseException;
 import com.azure.core.exception.UnexpectedLengthException;
 import com.azure.core.http.HttpHeaderName;
+import com.azure.core.http.HttpPipelineCallContext;
+import com.azure.core.http.HttpPipelineNextPolicy;
+import com.azure.core.http.HttpPipelineNextSyncPolicy;
+import com.azure.core.http.HttpPipelinePosition;
 import com.azure.core.http.HttpResponse;
+import com.azure.core.http.policy.HttpPipelinePolicy;
 
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.storage.bucket.BucketException;
 import io.tempo.core.storage.bucket.BucketException.Kind;
+
+import reactor.core.publisher.Mono;
 
 import java.io.IOException;
 import java.net.ConnectException;
@@ -27,6 +34,40 @@ final class AzureFailures {
     private static final Pattern MESSAGE = Pattern.compile("<Message>([^<\\r\\n]*)");
 
     private AzureFailures() {}
+
+    /**
+     * Fails a request whose error is not in XML, as Azure's front end and proxies send some. The
+     * SDK would try to decode it, and throw an exception without the status.
+     */
+    static final class ForeignErrors implements HttpPipelinePolicy {
+
+        @Override
+        public Mono<HttpResponse> process(
+                HttpPipelineCallContext context, HttpPipelineNextPolicy next) {
+            return next.process().map(ForeignErrors::check);
+        }
+
+        @Override
+        public HttpResponse processSync(
+                HttpPipelineCallContext context, HttpPipelineNextSyncPolicy next) {
+            return check(next.processSync());
+        }
+
+        /** Outside the policy that answers a 401 with a new token. */
+        @Override
+        public HttpPipelinePosition getPipelinePosition() {
+            return HttpPipelinePosition.PER_CALL;
+        }
+
+        private static HttpResponse check(HttpResponse response) {
+            String type = response.getHeaderValue(HttpHeaderName.CONTENT_TYPE);
+            if (response.getStatusCode() >= 300 && type != null && !type.contains("/xml")) {
+                response.close();
+                throw new HttpResponseException("an error in " + type, response);
+            }
+            return response;
+        }
+    }
 
     static <T> T send(Supplier<T> request) throws BucketException {
         try {

@@ -1,6 +1,8 @@
 package io.tempo.core.storage.azure;
 
 import com.azure.core.http.HttpClient;
+import com.azure.core.http.HttpHeaderName;
+import com.azure.core.util.Context;
 import com.azure.storage.blob.BlobContainerClient;
 
 import io.micrometer.core.instrument.MeterRegistry;
@@ -14,12 +16,17 @@ import io.tempo.core.storage.bucket.BucketStore;
 import io.tempo.core.storage.bucket.PartSizes;
 import io.tempo.core.storage.bucket.RequestMetrics;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 
 /** Objects in a container of Azure Blob Storage, as {@code storage.trace.azure} configures it. */
 public final class AzureObjectStore extends BucketStore {
+
+    private static final Logger LOG = LoggerFactory.getLogger(AzureObjectStore.class);
 
     private static final int ATTEMPTS = 6;
     private static final BackoffConfig BACKOFF =
@@ -56,7 +63,28 @@ public final class AzureObjectStore extends BucketStore {
         BlobContainerClient client = AzureConnection.open(key, config, environment, http, metrics);
         AzureObjectStore store = new AzureObjectStore(new AzureBucket(client), settings, metrics);
         store.checkAccessOrClose();
+        if (hasHierarchicalNamespace(client)) {
+            LOG.warn(
+                    "{}: the storage account has a hierarchical namespace (Data Lake Storage), in"
+                            + " which each deleted block leaves a directory that slows down every"
+                            + " poll; use an account without one",
+                    key);
+        }
         return store;
+    }
+
+    /** False also if the identity may not ask. */
+    static boolean hasHierarchicalNamespace(BlobContainerClient client) {
+        try {
+            // The SDK's client of a container does not copy this header into its result.
+            return Boolean.parseBoolean(
+                    client.getAccountInfoWithResponse(Bucket.SILENCE, Context.NONE)
+                            .getHeaders()
+                            .getValue(HttpHeaderName.fromString("x-ms-is-hns-enabled")));
+        } catch (RuntimeException e) {
+            LOG.debug("cannot read the properties of the storage account", e);
+            return false;
+        }
     }
 
     /**

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.azure.core.http.HttpClient;
 import com.azure.core.http.HttpHeaderName;
 import com.azure.core.http.HttpHeaders;
 import com.azure.core.http.HttpRequest;
 import com.azure.core.http.HttpResponse;
+import com.azure.storage.blob.BlobContainerClient;
+import com.azure.storage.blob.BlobContainerClientBuilder;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.BackoffConfig;
@@ -19,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -92,12 +96,29 @@ class AzureConnectionTest {
     @Test
     void workloadIdentityExchangesTheTokenOfThePod(@TempDir Path folder) throws IOException {
         openWithToken(Files.writeString(folder.resolve("token"), "token-of-the-pod"));
-        assertThat(requests).hasSize(2);
+        assertThat(requests).as("token, listing, account").hasSize(3);
         assertThat(requests.getFirst().getUrl())
                 .hasToString("https://127.0.0.1:2/tenant/oauth2/v2.0/token");
         assertThat(requests.getFirst().getBodyAsBinaryData().toString())
                 .contains("client_assertion=token-of-the-pod", "client_id=client");
         assertThat(authorization()).isEqualTo("Bearer granted");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aHierarchicalNamespaceIsDetected(boolean enabled) {
+        HttpClient account =
+                request -> {
+                    Ok ok = new Ok(request, "xml", "");
+                    ok.headers.set(HttpHeaderName.fromString("x-ms-is-hns-enabled"), "" + enabled);
+                    return Mono.just(ok);
+                };
+        BlobContainerClient container =
+                new BlobContainerClientBuilder()
+                        .endpoint("https://127.0.0.1:1/a/c")
+                        .httpClient(account)
+                        .buildClient();
+        assertThat(AzureObjectStore.hasHierarchicalNamespace(container)).isEqualTo(enabled);
     }
 
     @Test

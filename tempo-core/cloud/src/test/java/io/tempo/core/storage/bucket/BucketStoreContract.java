@@ -21,6 +21,7 @@ import io.tempo.core.testing.S3Faults;
 import io.tempo.core.testing.S3Faults.Fate;
 import io.tempo.core.testing.S3Faults.Refusal;
 
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -252,6 +253,23 @@ public abstract class BucketStoreContract extends ObjectStoreContract {
                                 .timer()
                                 .count())
                 .isEqualTo(6);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"text/html; charset=us-ascii", "text/plain", "application/json"})
+    void anErrorOfAProxyIsJudgedByItsStatus(String type) throws IOException {
+        useProxy(PATIENCE, "");
+        String header = "Content-Type: " + type;
+        faults.refuse(_ -> Optional.of(new Refusal("503 Unavailable", header, "<h1>Busy</h1>")));
+        for (ThrowingCallable request :
+                List.<ThrowingCallable>of(
+                        () -> store.get("t/x"),
+                        () -> store.put("t/x", new byte[1]),
+                        () -> store.list("t/"))) {
+            assertThatThrownBy(request).hasMessageContainingAll("status 503", "after 6 attempts");
+        }
+        faults.refuse(_ -> Optional.of(new Refusal("403 Forbidden", header, "<h1>No</h1>")));
+        assertThatThrownBy(() -> store.get("t/x")).isInstanceOf(ForbiddenObjectException.class);
     }
 
     @Test
