@@ -102,6 +102,14 @@ public interface ObjectStore extends AutoCloseable {
         return Optional.empty();
     }
 
+    /**
+     * Whether one object can be written only about once a second, as in Google Cloud Storage. An
+     * earlier write then waits, so writers of a shared object should batch their changes.
+     */
+    default boolean limitsRewrites() {
+        return false;
+    }
+
     /** Removes an object; fine if there is none. */
     void delete(String key) throws IOException;
 

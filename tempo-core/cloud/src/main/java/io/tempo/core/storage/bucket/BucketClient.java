@@ -40,6 +40,9 @@ final class BucketClient {
         }
     }
 
+    /** Throttling is no failure of the server, so it is retried even if retries are turned off. */
+    private static final int THROTTLED_ATTEMPTS = 5;
+
     private final Bucket bucket;
     private final BucketSettings settings;
 
@@ -115,8 +118,14 @@ final class BucketClient {
                 }
                 long longest = settings.backoff().after(attempt).toNanos();
                 long pause = ThreadLocalRandom.current().nextLong(longest / 2, longest);
-                if (e.kind() != Kind.TRANSIENT
-                        || attempt >= settings.attempts()
+                int attempts = settings.attempts();
+                if (e.kind() == Kind.THROTTLED) {
+                    // The first pause must be as long as the limit's period.
+                    pause += longest / 2;
+                    attempts = Math.max(attempts, THROTTLED_ATTEMPTS);
+                }
+                if (!e.kind().isRetried()
+                        || attempt >= attempts
                         || System.nanoTime() - began + pause >= limit.toNanos()) {
                     throw failure(verb, key, e, attempt);
                 }
@@ -143,7 +152,7 @@ final class BucketClient {
             case CONDITION_UNSUPPORTED -> new UnsupportedConditionException(message, e.getCause());
             case BEYOND_END -> new EOFException(message);
             case UPLOAD_GONE -> new UploadGoneException(message, e.getCause());
-            case TRANSIENT, OTHER -> new IOException(message, e.getCause());
+            case TRANSIENT, THROTTLED, OTHER -> new IOException(message, e.getCause());
         };
     }
 

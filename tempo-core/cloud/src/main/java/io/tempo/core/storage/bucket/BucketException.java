@@ -20,9 +20,15 @@ public final class BucketException extends IOException {
         BEYOND_END,
         /** An upload in parts was already completed or aborted. */
         UPLOAD_GONE,
-        /** The server is busy or unreachable, or the connection broke. Only these are retried. */
+        /** The server is busy or unreachable, or the connection broke. */
         TRANSIENT,
+        /** A rate limit that sound requests reach, and that passes after a known time. */
+        THROTTLED,
         OTHER;
+
+        boolean isRetried() {
+            return this == TRANSIENT || this == THROTTLED;
+        }
 
         /** The usual meaning of an HTTP status. */
         public static Kind of(int status) {

@@ -209,8 +209,7 @@ public abstract class BucketStore implements ObjectStore {
         try {
             return bucket.deleteCurrentVersion(name);
         } catch (BucketException e) {
-            if (e.kind() == BucketException.Kind.TRANSIENT
-                    || e.kind() == BucketException.Kind.MISSING) {
+            if (e.kind().isRetried() || e.kind() == BucketException.Kind.MISSING) {
                 throw e;
             }
             LOG.warn(

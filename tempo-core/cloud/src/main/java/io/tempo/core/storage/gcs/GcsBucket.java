@@ -39,14 +39,16 @@ final class GcsBucket implements Bucket {
     private final Storage client;
     private final GcsConfig config;
     private final String bucket;
+    private final RewritePacer pacer;
 
     /**
      * @param client shut down with this
      */
-    GcsBucket(Storage client, GcsConfig config) {
+    GcsBucket(Storage client, GcsConfig config, RewritePacer pacer) {
         this.client = client;
         this.config = config;
         this.bucket = config.bucketName();
+        this.pacer = pacer;
     }
 
     @Override
@@ -137,7 +139,7 @@ final class GcsBucket implements Bucket {
 
     @Override
     public void put(String name, Payload content) throws BucketException {
-        send(() -> insert(properties(name, null), content, null));
+        pacer.write(name, () -> insert(properties(name, null), content, null));
     }
 
     @Override
@@ -151,7 +153,8 @@ final class GcsBucket implements Bucket {
             throw new BucketException(Kind.CONDITION_FAILED, "no such generation", e);
         }
         return String.valueOf(
-                send(() -> insert(properties(name, mark), content, expected)).getGeneration());
+                pacer.write(name, () -> insert(properties(name, mark), content, expected))
+                        .getGeneration());
     }
 
     /**
@@ -187,6 +190,7 @@ final class GcsBucket implements Bucket {
 
     @Override
     public Upload upload(String name, String mark) throws BucketException {
+        pacer.await(name);
         return send(() -> ResumableUpload.begin(client, bucket, properties(name, mark)));
     }
 
@@ -194,16 +198,18 @@ final class GcsBucket implements Bucket {
     public void copy(String from, String to) throws BucketException {
         Storage.Objects.Copy request =
                 send(() -> client.objects().copy(bucket, from, bucket, to, null));
-        send(request.setDisableGZipContent(true)::execute);
+        pacer.write(to, request.setDisableGZipContent(true)::execute);
     }
 
     @Override
     public void delete(String name) throws BucketException {
+        pacer.await(name);
         send(() -> client.objects().delete(bucket, name).execute());
     }
 
     @Override
     public boolean deleteCurrentVersion(String name) throws BucketException {
+        pacer.await(name);
         long generation = Long.parseLong(head(name).version());
         send(() -> client.objects().delete(bucket, name).setGeneration(generation).execute());
         return true;

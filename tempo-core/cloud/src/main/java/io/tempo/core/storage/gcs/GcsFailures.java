@@ -49,7 +49,7 @@ final class GcsFailures {
                         ? json.getDetails().getMessage()
                         : e.getContent();
         String reason = oneLine(message == null ? e.getStatusMessage() : message);
-        Kind kind = Kind.of(e.getStatusCode());
+        Kind kind = e.getStatusCode() == 429 ? Kind.THROTTLED : Kind.of(e.getStatusCode());
         if (kind == Kind.MISSING && reason.contains("bucket does not exist")) {
             kind = Kind.OTHER;
         }

@@ -45,6 +45,7 @@ public final class GcsObjectStore extends BucketStore {
 
     /**
      * @param credentials null to send none
+     * @param backoff begins with the least time between two writes of an object
      * @param silence how long the server may send nothing
      */
     static GcsObjectStore open(
@@ -61,10 +62,16 @@ public final class GcsObjectStore extends BucketStore {
         GcsBucket bucket =
                 new GcsBucket(
                         GcsConnection.open(key, config, credentials, proxies, metrics, silence),
-                        config);
+                        config,
+                        new RewritePacer(backoff.minPeriod()));
         GcsObjectStore store = new GcsObjectStore(bucket, settings, metrics);
         store.checkAccessOrClose();
         return store;
+    }
+
+    @Override
+    public boolean limitsRewrites() {
+        return true;
     }
 
     /**

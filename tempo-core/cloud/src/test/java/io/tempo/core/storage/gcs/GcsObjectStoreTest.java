@@ -13,10 +13,14 @@ import com.google.api.client.testing.http.MockLowLevelHttpResponse;
 import com.google.auth.oauth2.GoogleCredentials;
 import com.google.auth.oauth2.IdentityPoolCredentials;
 
+import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.GcsConfig;
+import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectOutput;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.bucket.BucketStoreContract;
+import io.tempo.core.storage.lease.Lease;
+import io.tempo.core.storage.lease.SharedState;
 import io.tempo.core.testing.S3Faults;
 import io.tempo.core.testing.S3Faults.Refusal;
 
@@ -29,6 +33,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -41,6 +46,11 @@ class GcsObjectStoreTest extends BucketStoreContract {
     private final AtomicInteger tokens = new AtomicInteger();
     private GoogleCredentials credentials;
 
+    /** Client and server allow a rewrite after its first pause, in place of GCS's second. */
+    private BackoffConfig backoff = new BackoffConfig(Duration.ofMillis(5), Duration.ofMillis(5));
+
+    private int retries = 5;
+
     @Override
     protected int port() throws IOException {
         return GcsTestServer.shared().port();
@@ -48,16 +58,46 @@ class GcsObjectStoreTest extends BucketStoreContract {
 
     @Override
     protected String newBucket() throws IOException {
-        return GcsTestServer.shared().newBucket();
+        return GcsTestServer.shared().newBucket(backoff.minPeriod());
     }
 
     @Override
     protected ObjectStore open(int port, Duration silence, String more) throws IOException {
         // The chunk size is rounded up to one part.
-        String keys = ", chunk_buffer_size: 200000, max_retries: 5, " + more;
+        String keys = ", chunk_buffer_size: 200000, max_retries: %d, %s".formatted(retries, more);
         GcsConfig config = config("gcs", GcsTestServer.yaml(port, bucket) + keys).gcs();
         return GcsObjectStore.open(
-                "storage.trace.gcs", config, metrics, credentials, proxies, NO_PAUSES, silence);
+                "storage.trace.gcs", config, metrics, credentials, proxies, backoff, silence);
+    }
+
+    @Test
+    void writesOfOneObjectAreSpacedAndThrottledOnesRetriedWhateverIsConfigured()
+            throws IOException {
+        backoff = new BackoffConfig(Duration.ofMillis(200), Duration.ofMillis(200));
+        retries = 0;
+        store.close();
+        store = newStore();
+        try (Lease lease =
+                new SharedState(store, "state", "one", Clock.systemUTC())
+                        .tryAcquire()
+                        .orElseThrow()) {
+            lease.renew();
+        }
+        assertThat(store.list("")).extracting(ObjectInfo::key).containsExactly("state");
+        assertThat(
+                        metrics.find("tempodb_backend_request_duration_seconds")
+                                .tag("status_code", "429")
+                                .timers())
+                .isEmpty();
+
+        useProxy(PATIENCE, "");
+        AtomicBoolean first = new AtomicBoolean(true);
+        faults.refuse(
+                _ ->
+                        Optional.of(new Refusal("429 Too Many Requests", "", ""))
+                                .filter(_ -> first.getAndSet(false)));
+        store.put("x", new byte[1]);
+        assertThat(store.get("x")).hasSize(1);
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URLDecoder;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -26,7 +27,8 @@ import java.util.regex.Pattern;
 /**
  * The part of the JSON API of Google Cloud Storage that the store uses, written from its
  * documentation, in memory. It uses freedoms of the API that clients tend to forget: listings have
- * short pages and begin with an empty one.
+ * short pages and begin with an empty one. As in GCS, a change of an object within a second of its
+ * last write gets 429.
  */
 public final class GcsTestServer {
 
@@ -43,11 +45,22 @@ public final class GcsTestServer {
     private static GcsTestServer shared;
 
     private final HttpServer server;
-    private final Map<String, NavigableMap<String, Stored>> buckets = new HashMap<>();
+    private final Map<String, Bucket> buckets = new HashMap<>();
     private final Map<String, Session> sessions = new HashMap<>();
     private long nextNumber = 1_700_000_000_000_000L;
 
-    private record Stored(ObjectNode properties, byte[] content) {}
+    private static final Reply THROTTLED =
+            Reply.error(429, "The object exceeded the rate limit for object mutation operations.");
+
+    private record Stored(ObjectNode properties, byte[] content, long writtenNanos) {}
+
+    private record Bucket(NavigableMap<String, Stored> objects, Duration rewriteInterval) {
+
+        boolean throttles(String name) {
+            Stored old = objects.get(name);
+            return old != null && System.nanoTime() - old.writtenNanos < rewriteInterval.toNanos();
+        }
+    }
 
     private record Reply(int status, byte[] body, String... headers) {
 
@@ -94,9 +107,14 @@ public final class GcsTestServer {
     }
 
     /** Makes an empty bucket and returns its name. */
-    public synchronized String newBucket() {
+    public String newBucket() {
+        return newBucket(Duration.ofSeconds(1));
+    }
+
+    /** The same with another least time between the changes of an object. */
+    synchronized String newBucket(Duration rewriteInterval) {
         String name = "bucket-" + buckets.size();
-        buckets.put(name, new TreeMap<>());
+        buckets.put(name, new Bucket(new TreeMap<>(), rewriteInterval));
         return name;
     }
 
@@ -107,7 +125,7 @@ public final class GcsTestServer {
     }
 
     synchronized ObjectNode properties(String bucket, String name) {
-        return buckets.get(bucket).get(name).properties;
+        return buckets.get(bucket).objects.get(name).properties;
     }
 
     synchronized boolean hasOpenUpload(String name) {
@@ -137,7 +155,7 @@ public final class GcsTestServer {
         if (!path.matches()) {
             return Reply.error(400, "Unknown path " + request.getRequestURI());
         }
-        NavigableMap<String, Stored> bucket = buckets.get(path.group(2));
+        Bucket bucket = buckets.get(path.group(2));
         if (bucket == null) {
             return Reply.error(404, "The specified bucket does not exist.");
         }
@@ -150,15 +168,18 @@ public final class GcsTestServer {
             return upload(request, query, body, bucket);
         }
         if (path.group(3) == null) {
-            return list(query, bucket);
+            return list(query, bucket.objects);
         }
         String name = name(path.group(3));
-        Stored object = bucket.get(name);
+        Stored object = bucket.objects.get(name);
         if (object == null) {
             return Reply.error(404, "No such object: " + path.group(2) + "/" + name);
         }
         if (request.getRequestMethod().equals("DELETE")) {
-            bucket.remove(name);
+            if (bucket.throttles(name)) {
+                return THROTTLED;
+            }
+            bucket.objects.remove(name);
             return new Reply(204, new byte[0]);
         }
         if (path.group(4) != null) {
@@ -214,10 +235,7 @@ public final class GcsTestServer {
     }
 
     private Reply upload(
-            HttpExchange request,
-            Map<String, String> query,
-            byte[] body,
-            NavigableMap<String, Stored> bucket)
+            HttpExchange request, Map<String, String> query, byte[] body, Bucket bucket)
             throws IOException {
         String id = query.get("upload_id");
         if (id != null) {
@@ -242,7 +260,7 @@ public final class GcsTestServer {
         String boundary = "\r\n--" + type.replaceFirst(".*boundary=\"?([^\"]+)\"?", "$1");
         String[] parts = ("\r\n" + new String(body, ISO_8859_1)).split(Pattern.quote(boundary), -1);
         ObjectNode properties = (ObjectNode) JSON.readTree(partBody(parts[1]));
-        Stored old = bucket.get(properties.get("name").asText());
+        Stored old = bucket.objects.get(properties.get("name").asText());
         String current = old == null ? "0" : old.properties.get("generation").asText();
         return query.getOrDefault("ifGenerationMatch", current).equals(current)
                 ? store(bucket, properties, partBody(parts[2]))
@@ -254,8 +272,7 @@ public final class GcsTestServer {
     }
 
     /** Bytes that the session already has are ignored. */
-    private Reply chunk(
-            Session session, String header, byte[] body, NavigableMap<String, Stored> bucket) {
+    private Reply chunk(Session session, String header, byte[] body, Bucket bucket) {
         if (session.finished != null) {
             return session.finished;
         }
@@ -270,19 +287,23 @@ public final class GcsTestServer {
         }
         session.received.write(body, known, body.length - known);
         if (last && session.received.size() == Integer.parseInt(range.group(3))) {
-            session.finished = store(bucket, session.properties, session.received.toByteArray());
-            return session.finished;
+            Reply reply = store(bucket, session.properties, session.received.toByteArray());
+            session.finished = reply.status == 200 ? reply : null;
+            return reply;
         }
         return new Reply(308, new byte[0], "Range", "bytes=0-" + (session.received.size() - 1));
     }
 
-    private Reply store(
-            NavigableMap<String, Stored> bucket, ObjectNode properties, byte[] content) {
+    private Reply store(Bucket bucket, ObjectNode properties, byte[] content) {
+        String name = properties.get("name").asText();
+        if (bucket.throttles(name)) {
+            return THROTTLED;
+        }
         properties
                 .put("size", Integer.toString(content.length))
                 .put("generation", Long.toString(nextNumber++))
                 .put("updated", Instant.now().toString());
-        bucket.put(properties.get("name").asText(), new Stored(properties, content));
+        bucket.objects.put(name, new Stored(properties, content, System.nanoTime()));
         return Reply.of(properties);
     }
 }
