@@ -34,6 +34,7 @@ public final class QueryApi implements AutoCloseable {
     private final TagApi tags;
     private final MetricsApi metrics;
     private final ExplainApi explain;
+    private final TextApi text;
     private final TraceDiffApi differences;
     private final CauseApi causes;
     private final Optional<McpApi> mcp;
@@ -56,6 +57,7 @@ public final class QueryApi implements AutoCloseable {
         this.tags = new TagApi(frontend, config, limits, clock);
         this.metrics = new MetricsApi(frontend, config, limits, clock);
         this.explain = new ExplainApi(search, metrics, config);
+        this.text = new TextApi(search, tags, traces, config, clock);
         this.differences = new TraceDiffApi(traces);
         this.causes = new CauseApi(traces, frontend.maxWholeTraceBytes());
         this.mcp =
@@ -97,6 +99,8 @@ public final class QueryApi implements AutoCloseable {
                 List.of(new FastGzip()));
         add(server, api + "/search", search::search);
         add(server, api + "/query/explain", explain::explain);
+        add(server, api + "/query/interpret", text::interpret);
+        add(server, api + "/query/suggest", text::suggest);
         add(server, api + "/metrics/query_range", metrics::range);
         add(server, api + "/metrics/query", metrics::instant);
         add(server, api + "/search/tags", tags::namesV1);

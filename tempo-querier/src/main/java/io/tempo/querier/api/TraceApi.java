@@ -32,6 +32,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.ToLongFunction;
 
 /** {@code /api/traces/{id}}, {@code /api/v2/traces/{id}} and its outline. */
@@ -247,6 +248,17 @@ final class TraceApi {
                         case PROTOBUF -> OutlineProtobuf.write(found.outline(), missing, pieces);
                     }
                 });
+    }
+
+    /** The start of a trace's oldest span in unix nanoseconds; empty if there is no such trace. */
+    OptionalLong startOf(TraceId id, Caller caller) throws InterruptedException {
+        TraceQuery query =
+                new TraceQuery(id, TraceQuery.Where.EVERYWHERE, Long.MIN_VALUE, Long.MAX_VALUE, 0);
+        TraceOutline oldest =
+                frontend.outline(context(caller, query), query, SpanFilter.ALL, 1).outline();
+        return oldest.count() == 0
+                ? OptionalLong.empty()
+                : OptionalLong.of(oldest.column(TraceOutline.Column.START)[0]);
     }
 
     private static String tooLarge(TraceQuery query) {

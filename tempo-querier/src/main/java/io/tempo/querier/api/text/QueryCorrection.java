@@ -1,0 +1,49 @@
+package io.tempo.querier.api.text;
+
+import static io.tempo.querier.api.text.TypedComparison.KEY_AND_OPERATOR;
+import static io.tempo.querier.api.text.TypedComparison.STRING;
+
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Corrects common mistakes in the filters of a query: a missing scope, quote or unit, and ==. */
+public final class QueryCorrection {
+
+    /** A comparison, a brace, or a string that is skipped. */
+    private static final Pattern PART =
+            Pattern.compile(
+                    KEY_AND_OPERATOR + "(" + STRING + "|'[^']*+'|[^\\s(){}&|]++)|[{}]|" + STRING);
+
+    private QueryCorrection() {}
+
+    /** Whether {@link #of} may need the names of attributes for a query. */
+    public static boolean needsAttributes(String query) {
+        return query.length() <= TypedText.MAX_ANALYSED_LENGTH && !QueryText.isValid(query);
+    }
+
+    /** The valid query that was probably meant; empty if there is nothing to correct. */
+    public static Optional<String> of(String query, KnownAttributes known) {
+        if (query.length() > TypedText.MAX_ANALYSED_LENGTH) {
+            return Optional.empty();
+        }
+        boolean isValid = QueryText.isValid(query);
+        StringBuilder corrected = new StringBuilder();
+        boolean inFilter = false;
+        Matcher part = PART.matcher(query);
+        while (part.find()) {
+            String text = part.group();
+            if (text.equals("{") || text.equals("}")) {
+                inFilter = text.equals("{");
+            } else if (inFilter && part.group(1) != null) {
+                TypedComparison comparison = TypedComparison.of(part);
+                if (comparison.lacksUnit() || !(isValid || QueryText.isValid("{" + text + "}"))) {
+                    text = comparison.condition(known).or(comparison::unscoped).orElse(text);
+                }
+            }
+            part.appendReplacement(corrected, Matcher.quoteReplacement(text));
+        }
+        return Optional.of(part.appendTail(corrected).toString())
+                .filter(result -> !result.equals(query) && QueryText.isValid(result));
+    }
+}

@@ -1,0 +1,64 @@
+package io.tempo.querier.api.text;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.FieldExpression.BinaryOperation;
+import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.FieldExpression.Literal;
+import io.tempo.core.traceql.FieldExpression.Words;
+import io.tempo.core.traceql.Static;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.TraceQlException;
+
+import java.util.List;
+
+/** Writes parts of queries as a person would, with fewer parentheses than their canonical text. */
+final class QueryText {
+
+    private QueryText() {}
+
+    static boolean isValid(String query) {
+        try {
+            TraceQl.parseAndValidate(query);
+            return true;
+        } catch (TraceQlException e) {
+            return false;
+        }
+    }
+
+    static String filter(List<String> conditions) {
+        return conditions.isEmpty() ? "{ }" : "{ " + String.join(" && ", conditions) + " }";
+    }
+
+    static String words(String text) {
+        return Words.NAME + "(" + string(text) + ")";
+    }
+
+    /** A string literal; in backticks where that avoids escapes. */
+    static String string(String text) {
+        String quoted = TextNode.valueOf(text).toString();
+        boolean isRawShorter =
+                quoted.length() > text.length() + 2
+                        && text.chars().noneMatch(c -> c == '`' || Character.isISOControl(c));
+        return isRawShorter ? "`" + text + "`" : quoted;
+    }
+
+    /** An operand of {@code &&}. */
+    static String condition(FieldExpression condition) {
+        return switch (condition) {
+            case Words words -> words(words.words().source());
+            case BinaryOperation(var operator, Field field, Literal literal, _)
+                    when !operator.isLogical() ->
+                    field.text() + " " + operator.symbol() + " " + literal(literal);
+            case BinaryOperation other -> "(" + other.text() + ")";
+            default -> condition.text();
+        };
+    }
+
+    static String literal(Literal literal) {
+        return literal.value() instanceof Static.StringValue(String text)
+                ? string(text)
+                : literal.text();
+    }
+}

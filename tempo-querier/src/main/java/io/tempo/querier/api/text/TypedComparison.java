@@ -1,0 +1,113 @@
+package io.tempo.querier.api.text;
+
+import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.FieldExpression.IntrinsicField;
+import io.tempo.core.traceql.Scope;
+import io.tempo.core.traceql.StaticType;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.TraceQlException;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/** {@code key=value} as users type it: without scope, quotes or unit, and with Jaeger's keys. */
+record TypedComparison(String key, String operator, String value) {
+
+    /** A regular expression for a string of TraceQL. */
+    static final String STRING = "\"(?:[^\"\\\\]++|\\\\.)*+\"|`[^`]*+`";
+
+    /** A regular expression for the key and the operator, as groups 1 and 2. */
+    static final String KEY_AND_OPERATOR =
+            "(?<![\\p{L}\\p{N}_.:-])([\\p{L}_.][\\p{L}\\p{N}_.:-]*+)\\s*+(=~|!~|!=|>=|<=|==?|>|<)\\s*+";
+
+    private static final String SERVICE = "resource.service.name";
+
+    /** Used where no attribute has such a key. */
+    private static final Map<String, String> SHORT_NAMES =
+            Map.of("service", SERVICE, "service.name", SERVICE, "operation", "name");
+
+    private static final Pattern NUMBER = Pattern.compile("-?(\\d++\\.?\\d*+|\\.\\d++)");
+    private static final Pattern CONSTANT =
+            Pattern.compile(
+                    NUMBER + "(e\\d++)?|(\\d[\\d.]*+(ns|us|µs|ms|[smhdwy]))++|true|false|nil");
+    private static final Pattern QUOTED = Pattern.compile(STRING);
+
+    /** Of a match whose groups 1 to 3 are key, operator and value. */
+    static TypedComparison of(MatchResult match) {
+        String operator = match.group(2).equals("==") ? "=" : match.group(2);
+        return new TypedComparison(match.group(1), operator, match.group(3));
+    }
+
+    /** The field that a text is in TraceQL. */
+    static Optional<Field> parseField(String text) {
+        try {
+            return Optional.of(TraceQl.parseAttribute(text));
+        } catch (TraceQlException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Whether it compares a duration with a number, which TraceQL takes for nanoseconds. */
+    boolean lacksUnit() {
+        return NUMBER.matcher(value).matches()
+                && Double.parseDouble(value) != 0
+                && parseField(key).filter(f -> type(f) == StaticType.DURATION).isPresent();
+    }
+
+    /** The valid condition that it stands for; empty if its key is no field, or is unknown. */
+    Optional<String> condition(KnownAttributes known) {
+        if (key.equals("error") && value.matches("true|false") && operator.endsWith("=")) {
+            boolean failed = value.equals("true") == operator.equals("=");
+            return Optional.of(failed ? "status = error" : "status != error");
+        }
+        return (key.equals("span.kind") ? on("kind") : Optional.<String>empty())
+                .or(() -> on(key))
+                .or(() -> known.field(key).flatMap(this::on))
+                .or(() -> Optional.ofNullable(SHORT_NAMES.get(key)).flatMap(this::on));
+    }
+
+    /** The condition on an attribute of the span or its resource with this key. */
+    Optional<String> unscoped() {
+        return on(KnownAttributes.field(Scope.UNSCOPED, key));
+    }
+
+    private Optional<String> on(String fieldText) {
+        return parseField(fieldText)
+                .map(field -> fieldText + " " + operator + " " + literal(field))
+                .filter(condition -> QueryText.isValid(QueryText.filter(List.of(condition))));
+    }
+
+    private static StaticType type(Field field) {
+        if (field instanceof IntrinsicField intrinsic) {
+            return intrinsic.intrinsic().type();
+        }
+        return field.text().endsWith(".service.name") ? StaticType.STRING : StaticType.ATTRIBUTE;
+    }
+
+    private String literal(Field field) {
+        boolean isString = QUOTED.matcher(value).matches();
+        boolean isQuoted = isString || value.matches("(?s)'.*'");
+        String bare = isQuoted ? value.substring(1, value.length() - 1) : value;
+        StaticType type = type(field);
+        if (type == StaticType.STATUS || type == StaticType.KIND) {
+            return bare.matches("[A-Za-z]+") ? bare.toLowerCase(Locale.ROOT) : "";
+        }
+        if (type == StaticType.DURATION) {
+            boolean isNumber = NUMBER.matcher(bare).matches() && Double.parseDouble(bare) != 0;
+            return isNumber ? bare + "ms" : CONSTANT.matcher(bare).matches() ? bare : "";
+        }
+        if (isString && QueryText.isValid("{ name = " + value + " }")) {
+            return value;
+        }
+        boolean isText =
+                isQuoted
+                        || operator.endsWith("~")
+                        || (type == StaticType.STRING && !value.equals("nil"))
+                        || value.matches("0\\d+|\\d{20,}|\\d+e\\d{3,}");
+        return !isText && CONSTANT.matcher(value).matches() ? value : QueryText.string(bare);
+    }
+}

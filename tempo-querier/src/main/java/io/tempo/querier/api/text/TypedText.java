@@ -1,0 +1,131 @@
+package io.tempo.querier.api.text;
+
+import static io.tempo.querier.api.text.TypedComparison.KEY_AND_OPERATOR;
+import static io.tempo.querier.api.text.TypedComparison.STRING;
+
+import io.tempo.core.traceql.SearchWords;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The query for a text of words and {@code key=value}. A comparison is a condition if its key is a
+ * field or resembles one. All else, and all of an SQL statement, is searched as words.
+ *
+ * @param notes where the query may not be what the user expects
+ */
+public record TypedText(String query, List<String> notes) {
+
+    /** Longer texts are not searched for comparisons, which bounds the cost of that. */
+    static final int MAX_ANALYSED_LENGTH = 16 * 1024;
+
+    private static final Pattern TERM =
+            Pattern.compile(
+                    KEY_AND_OPERATOR + "(" + STRING + "|'[^']*+'|\\S++)|" + STRING + "|\\S++");
+    private static final Pattern HAS_COMPARISON = Pattern.compile("[=<>~]");
+    private static final Pattern EXPRESSION = Pattern.compile("\\|\\||\\bwords\\(|^[!(]");
+    private static final Pattern STARTS_AS_QUERY = Pattern.compile("[(\\s]*+\\{");
+    private static final Pattern STARTS_AS_JSON = Pattern.compile("\\{\\s*+\"[^\"]*+\"\\s*+:");
+    private static final Pattern STATEMENT =
+            Pattern.compile(
+                    "(?is)(select\\s.*\\bfrom|insert\\s++into|update\\s++\\S++\\s++set"
+                            + "|delete\\s++from|merge\\s++into|with\\s++\\w++\\s++as)\\b");
+
+    /** Whether a text is meant as TraceQL, be it valid or not. */
+    public static boolean isQuery(String text) {
+        String stripped = text.strip();
+        return STARTS_AS_QUERY.matcher(stripped).lookingAt()
+                ? !STARTS_AS_JSON.matcher(stripped).lookingAt()
+                : QueryText.isValid(text);
+    }
+
+    /** Whether {@link #of} needs the names of attributes for a text. */
+    public static boolean needsAttributes(String text) {
+        return text.length() <= MAX_ANALYSED_LENGTH
+                && HAS_COMPARISON.matcher(text).find()
+                && !isStatement(text);
+    }
+
+    static boolean isStatement(String text) {
+        return STATEMENT.matcher(text.strip()).lookingAt();
+    }
+
+    /** Reads a text that is no {@linkplain #isQuery query}. The result is valid. */
+    public static TypedText of(String typed, KnownAttributes known) {
+        String text = typed.strip();
+        if (EXPRESSION.matcher(text).find() && !isStatement(text)) {
+            String braced = "{ " + text + " }";
+            String corrected = QueryCorrection.of(braced, known).orElse(braced);
+            if (QueryText.isValid(corrected)) {
+                return new TypedText(corrected, List.of());
+            }
+        }
+        List<String> conditions = new ArrayList<>();
+        List<String> notes = new ArrayList<>();
+        String words =
+                needsAttributes(text) ? takeConditions(text, known, conditions, notes) : text;
+        addWords(words, conditions, notes);
+        return new TypedText(QueryText.filter(conditions), List.copyOf(notes));
+    }
+
+    /** Adds the comparisons that are conditions, and returns the rest of the text. */
+    private static String takeConditions(
+            String text, KnownAttributes known, List<String> conditions, List<String> notes) {
+        List<String> words = new ArrayList<>();
+        List<String> unknownKeys = new ArrayList<>();
+        Matcher term = TERM.matcher(text);
+        while (term.find()) {
+            Optional<String> condition = Optional.empty();
+            if (term.group(1) != null) {
+                TypedComparison comparison = TypedComparison.of(term);
+                condition = comparison.condition(known).or(() -> misspelled(comparison, known));
+                if (condition.isEmpty()) {
+                    unknownKeys.add(term.group());
+                }
+            }
+            if (condition.isPresent()) {
+                conditions.add(condition.get());
+            } else if (!term.group().equals("&&")) {
+                words.add(term.group());
+            }
+        }
+        if (!unknownKeys.isEmpty()) {
+            notes.add(
+                    "Searched as words, because no field fits: " + String.join(", ", unknownKeys));
+        }
+        return String.join(" ", words);
+    }
+
+    /** It stays a condition, so that {@link Alternatives} can propose the known key. */
+    private static Optional<String> misspelled(TypedComparison comparison, KnownAttributes known) {
+        return known.similarTo(comparison.key()).isEmpty()
+                ? Optional.empty()
+                : comparison.unscoped();
+    }
+
+    private static void addWords(String text, List<String> conditions, List<String> notes) {
+        List<String> words = SearchWords.split(text);
+        if (words.size() > SearchWords.MAX_WORDS) {
+            notes.add(
+                    "Of %d different words, only the %d longest are searched for."
+                            .formatted(words.size(), SearchWords.MAX_WORDS));
+            conditions.add(QueryText.words(longest(words)));
+        } else if (!words.isEmpty()) {
+            // Line breaks between words mean nothing, and would make the query hard to read.
+            boolean isOneLine = text.chars().noneMatch(Character::isISOControl);
+            conditions.add(QueryText.words(isOneLine ? text : SearchWords.join(words)));
+        }
+    }
+
+    private static String longest(List<String> words) {
+        return SearchWords.join(
+                words.stream()
+                        .sorted(Comparator.comparingInt(String::length).reversed())
+                        .limit(SearchWords.MAX_WORDS)
+                        .toList());
+    }
+}

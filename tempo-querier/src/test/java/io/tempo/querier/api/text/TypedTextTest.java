@@ -1,0 +1,196 @@
+package io.tempo.querier.api.text;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.testing.Seeds;
+import io.tempo.core.traceql.Scope;
+import io.tempo.core.traceql.TraceQl;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** The queries for what users type and paste. */
+final class TypedTextTest {
+
+    private static final String ID = "4bf92f3577b34da6a3ce929d0e0e4736";
+
+    private static final KnownAttributes KNOWN =
+            new KnownAttributes(
+                    Map.of(
+                            Scope.SPAN,
+                            List.of(
+                                    "http.route",
+                                    "http.response.status_code",
+                                    "region",
+                                    "tenant.id",
+                                    "db.query.text"),
+                            Scope.RESOURCE,
+                            List.of("region", "service.name", "k8s.pod.name"),
+                            Scope.EVENT,
+                            List.of("exception.type")));
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiterString = "->",
+            quoteCharacter = '§',
+            textBlock =
+                    """
+                    payment timeout -> { words("payment timeout") }
+                    "read timeout" cart -> { words(`"read timeout" cart`) }
+                    status = ERROR -> { status = error }
+                    error=true span.kind=server -> { status = error && kind = server }
+                    error=false -> { status != error }
+                    500 http.route=/cart x -> { span.http.route = "/cart" && words("500 x") }
+                    service=7 duration>200 -> { resource.service.name = "7" && duration > 200ms }
+                    region='eu west' && exception.type!=E -> { .region = "eu west" && event.exception.type != "E" }
+                    tenant.id==007 -> { span.tenant.id = "007" }
+                    name=7 || name=8 -> { name = "7" || name = "8" }
+                    status_code>=500 -> { .status_code >= 500 }
+                    status=500 -> { .status = 500 }
+                    /pay?qty=0 qty=0 -> { words("/pay?qty=0 qty=0") }
+                    select a from t where name = 'x' -> { words("select a from t where name = 'x'") }
+                    (Connection refused) -> { words("(Connection refused)") }
+                    {"user": 7} -> { words(`{"user": 7}`) }
+                    """)
+    void becomesAQuery(String text, String query) {
+        assertThat(TypedText.isQuery(text)).isFalse();
+        assertThat(TypedText.of(text, KNOWN).query()).isEqualTo(query);
+    }
+
+    @Test
+    void saysWhatItDidNotTakeAsTyped() {
+        assertThat(TypedText.of("qty=0", KNOWN).notes())
+                .singleElement()
+                .asString()
+                .contains("qty=0");
+        TypedText many =
+                TypedText.of(
+                        IntStream.range(0, 100)
+                                .mapToObj(i -> "w" + i)
+                                .collect(Collectors.joining("\n")),
+                        KNOWN);
+        assertThat(many.notes()).singleElement().asString().contains("100", "64");
+        assertThat(many.query()).contains("w10").doesNotContain("w0");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiterString = "->",
+            quoteCharacter = '§',
+            textBlock =
+                    """
+                    { service.name = orders } -> { resource.service.name = "orders" }
+                    { name == 'a b' && http.route = /c } | rate() with (sample=true) -> { name = "a b" && span.http.route = "/c" } | rate() with (sample=true)
+                    { span.a > span.b && duration > 500 } -> { span.a > span.b && duration > 500ms }
+                    { .a=1 && name = "x = y" } ->
+                    { span."a b" = nil } >> { duration > 0 } | count() > 3 ->
+                    { name = ->
+                    """)
+    void slipsAreCorrected(String query, String corrected) {
+        assertThat(TypedText.isQuery(query)).isTrue();
+        assertThat(QueryCorrection.of(query, KNOWN).orElse(null)).isEqualTo(corrected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiterString = "->",
+            quoteCharacter = '§',
+            textBlock =
+                    """
+                    ID -> true
+                    0xID -> true
+                    level=error trace_id=ID span_id=00f067aa0ba902b7 -> true
+                    {"msg":"declined","traceId":"ID"} -> true
+                    traceparent: 00-ID-00f067aa0ba902b7-01 -> true
+                    uber-trace-id: ID:00f067aa0ba902b7:0:1 -> true
+                    Root=1-4bf92f35-77b34da6a3ce929d0e0e4736;Sampled=1 -> true
+                    ERROR [shop,ID,00f067aa0ba902b7] declined -> false
+                    http://localhost:3200/ui/?p=trace&id=ID -> false
+                    4bf92f35-77b3-4da6-a3ce-929d0e0e4736 -> false
+                    link:traceID=ID ->
+                    file.md5 = "ID" ->
+                    """)
+    void findsTraceIds(String text, Boolean isCertain) {
+        assertThat(TraceIdText.in(text.replace("=ID", "=#").replaceAll("(?<!trace)ID|#", ID)))
+                .isEqualTo(Optional.ofNullable(isCertain).map(is -> new TraceIdText(ID, is)));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiterString = "->",
+            quoteCharacter = '§',
+            textBlock =
+                    """
+                    { .http.status_code = 500 } -> { span.http.response.status_code = 500 }
+                    { .statusCode >= 500 } | count() > 1 -> { span.http.response.status_code >= 500 } | count() > 1
+                    { span.db.statement != nil } -> { span.db.query.text != nil }
+                    { span.k8s.pod.name = "a" } -> { resource.k8s.pod.name = "a" }
+                    { .tenant.di = "a" } -> { span.tenant.id = "a" }
+                    { span.tenant.id = "500" } -> { span.tenant.id = 500 }
+                    { name =~ "cart" } -> { name =~ ".*cart.*" }
+                    { name = "a.b" } -> { name =~ `(?i).*a\\.b.*` }
+                    { kind = client && status = error } -> { kind = client } && { status = error }
+                    { words("select a from t2 where b = 'open'") } -> { words("select a from t2 where b =") }
+                    { words("payment timeuot") } -> { words("timeuot") }
+                    """)
+    void proposesFirst(String query, String alternative) {
+        assertThat(new Alternatives(TraceQl.parse(query), KNOWN).all().getFirst().query())
+                .isEqualTo(alternative);
+    }
+
+    @Test
+    void anyTextGivesAValidQuery() {
+        List<String> pieces =
+                List.of(
+                        "name",
+                        "status",
+                        "region",
+                        "duration",
+                        "span.",
+                        "a",
+                        "7",
+                        "é",
+                        " ",
+                        " ",
+                        "\n",
+                        "=",
+                        "=~",
+                        ">",
+                        "\"",
+                        "'",
+                        "`",
+                        "\\",
+                        "(",
+                        ")",
+                        "{",
+                        "}",
+                        "&&",
+                        "||",
+                        "words(",
+                        "//",
+                        "[");
+        Random random = new Random(Seeds.ofRun());
+        for (int i = 0; i < 3000; i++) {
+            String text =
+                    random.ints(random.nextInt(9), 0, pieces.size())
+                            .mapToObj(pieces::get)
+                            .collect(Collectors.joining());
+            if (TypedText.isQuery(text)) {
+                QueryCorrection.of(text, KNOWN).ifPresent(TraceQl::parseAndValidate);
+            } else {
+                String query = TypedText.of(text, KNOWN).query();
+                assertThat(QueryText.isValid(query)).as("%s gives %s", text, query).isTrue();
+                assertThat(new Alternatives(TraceQl.parse(query), KNOWN).all())
+                        .allMatch(alternative -> QueryText.isValid(alternative.query()));
+            }
+        }
+    }
+}
