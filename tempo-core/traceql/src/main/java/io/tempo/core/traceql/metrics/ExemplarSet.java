@@ -1,6 +1,5 @@
 package io.tempo.core.traceql.metrics;
 
-import io.tempo.core.model.Divisor;
 import io.tempo.core.model.TraceId;
 
 import java.util.ArrayList;
@@ -8,15 +7,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Keeps some spans as exemplars, spread over time: the window is cut into half as many slots as
- * there may be exemplars, and each slot keeps two. Which two is decided by a hash of the trace id,
- * so that the choice depends neither on the order of tables nor on how they are merged. For one
- * thread.
- */
+/** Keeps the best candidates of each of the {@link ExemplarSlots}. For one thread. */
 final class ExemplarSet {
-
-    private static final int PER_SLOT = 2;
 
     /** Rough heap bytes of a candidate. */
     static final int CANDIDATE_BYTES = 1024;
@@ -29,27 +21,29 @@ final class ExemplarSet {
     record Candidate(TraceId traceId, SeriesKey key, int exponent, Exemplar exemplar) {
 
         private long priority() {
-            return ExemplarSet.priority(traceId);
+            return ExemplarSlots.priority(traceId);
         }
     }
 
-    private final TimeAxis axis;
     private final int budget;
-    private final Divisor slotNanos;
+    private final ExemplarSlots slots;
+    private final int perSlot;
 
-    /** Two by slot, the one with the smaller priority first. */
+    /** By slot; within a slot the one with the smaller priority first. */
     private final Candidate[] kept;
 
     /**
      * @param budget how many exemplars there may be at most
      */
     ExemplarSet(TimeAxis axis, int budget) {
-        this.axis = axis;
         this.budget = budget;
-        long nanos = axis.endNanos() - axis.startNanos();
-        int slots = (int) Math.min(Math.max(1, budget / PER_SLOT), nanos);
-        this.slotNanos = new Divisor((nanos - 1) / slots + 1);
-        this.kept = new Candidate[budget == 0 ? 0 : slots * PER_SLOT];
+        this.slots = new ExemplarSlots(axis, budget);
+        this.perSlot = slots.isAligned() ? 1 : 2;
+        this.kept = new Candidate[slots.count() * perSlot];
+    }
+
+    ExemplarSlots slots() {
+        return slots;
     }
 
     /** Whether any are wanted. */
@@ -57,20 +51,23 @@ final class ExemplarSet {
         return budget > 0;
     }
 
-    private int slot(long startNanos) {
-        return (int) slotNanos.divide(startNanos - axis.startNanos() - 1) * PER_SLOT;
-    }
-
     /** Whether a span of that trace and start would be kept. */
     boolean mayEnter(TraceId traceId, long startNanos) {
-        Candidate last = kept[slot(startNanos) + PER_SLOT - 1];
-        return last == null || compare(priority(traceId), startNanos, last) <= 0;
+        Candidate last = kept[(slots.slot(startNanos) + 1) * perSlot - 1];
+        return last == null || compare(ExemplarSlots.priority(traceId), startNanos, last) <= 0;
     }
 
     /** Adds a span that starts in the window; one that has less priority may go. */
     void add(Candidate candidate) {
-        int at = slot(candidate.exemplar.startNanos());
+        int at = slots.slot(candidate.exemplar.startNanos()) * perSlot;
+        if (at < 0) {
+            return; // a querier of an earlier release does not align its slots
+        }
         Candidate best = kept[at];
+        if (perSlot == 1) {
+            kept[at] = best == null || isBefore(candidate, best) ? candidate : best;
+            return;
+        }
         Candidate second = kept[at + 1];
         if (best != null && best.traceId.equals(candidate.traceId)) {
             kept[at] = isBefore(candidate, best) ? candidate : best;
@@ -91,20 +88,18 @@ final class ExemplarSet {
     }
 
     private static boolean isBefore(Candidate a, Candidate b) {
-        return compare(a.priority(), a.exemplar.startNanos(), b) < 0;
+        int order = compare(a.priority(), a.exemplar.startNanos(), b);
+        // Spans of one trace in different tables may start at the same time.
+        return (order != 0 ? order : text(a).compareTo(text(b))) < 0;
+    }
+
+    private static String text(Candidate candidate) {
+        return candidate.exemplar.labels().toString();
     }
 
     private static int compare(long priority, long startNanos, Candidate other) {
         int c = Long.compareUnsigned(priority, other.priority());
         return c != 0 ? c : Long.compare(startNanos, other.exemplar.startNanos());
-    }
-
-    /** Spreads ids that are not random; the finalizer of splitmix64 (Steele, Lea, Flood, 2014). */
-    private static long priority(TraceId id) {
-        long h = id.high() * 0x9E3779B97F4A7C15L + id.low();
-        h = (h ^ h >>> 30) * 0xBF58476D1CE4E5B9L;
-        h = (h ^ h >>> 27) * 0x94D049BB133111EBL;
-        return h ^ h >>> 31;
     }
 
     /** All that are kept, by time. */

@@ -15,7 +15,10 @@ import java.util.List;
  * 0 in order of first sight. The first attribute's keys are looked up in an array, each further one
  * costs a probe of an open-addressing table. For one thread.
  */
-final class GroupIds {
+public final class GroupIds {
+
+    /** The most spans of one call to {@link #load}. */
+    public static final int MAX_SPANS = SpanBatch.CAPACITY;
 
     private final SpanKeys[] columns;
     private final Step[] steps;
@@ -25,7 +28,8 @@ final class GroupIds {
 
     private int[] keys = new int[SpanBatch.CAPACITY];
 
-    GroupIds(TableEvaluation evaluation, List<Field> by) {
+    /** No groups yet. */
+    public GroupIds(TableEvaluation evaluation, List<Field> by) {
         columns = new SpanKeys[by.size()];
         steps = new Step[by.size()];
         for (int i = 0; i < columns.length; i++) {
@@ -34,8 +38,8 @@ final class GroupIds {
         }
     }
 
-    /** Numbers the groups of some spans. */
-    void load(int[] spans, int count, int[] groups) {
+    /** Numbers the groups of at most {@link #MAX_SPANS} spans. */
+    public void load(int[] spans, int count, int[] groups) {
         if (columns.length == 0) {
             Arrays.fill(groups, 0, count, 0);
             return;
@@ -62,7 +66,7 @@ final class GroupIds {
     }
 
     /** How many groups there are; without attributes, one. */
-    int size() {
+    public int size() {
         return columns.length == 0 ? 1 : steps[columns.length - 1].size;
     }
 

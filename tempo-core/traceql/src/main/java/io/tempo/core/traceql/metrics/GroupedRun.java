@@ -112,7 +112,7 @@ final class GroupedRun {
     }
 
     /**
-     * Offers the first span of each trace as exemplar.
+     * Offers spans as exemplars: the winner of each aligned slot, else the first of each trace.
      *
      * @param keys those of the groups, by number
      */
@@ -124,26 +124,68 @@ final class GroupedRun {
             throw new CancellationException("the query was cancelled");
         }
         long[] starts = table.numbers(NumberField.SPAN_START);
-        int[] traceStart = table.traceSpanStart();
         List<Label> shown = exemplarLabels();
         int[] one = new int[1];
         int[] group = new int[1];
+        Offer offer =
+                (traceId, span) -> {
+                    if (exemplars.mayEnter(traceId, starts[span])) {
+                        one[0] = span;
+                        groups.load(one, 1, group);
+                        Exemplar exemplar =
+                                new Exemplar(labels(traceId, shown, span), value(one), starts[span]);
+                        exemplars.add(
+                                new ExemplarSet.Candidate(
+                                        traceId, keys.get(group[0]), exponent(one), exemplar));
+                    }
+                };
+        if (exemplars.slots().isAligned()) {
+            offerWinners(exemplars.slots(), starts, offer);
+            return;
+        }
+        int[] traceStart = table.traceSpanStart();
         for (int t = 0; t < table.traceCount(); t++) {
             int span = counted.next(traceStart[t], traceStart[t + 1]);
-            if (span >= traceStart[t + 1]) {
+            if (span < traceStart[t + 1]) {
+                offer.accept(table.traceId(t), span);
+            }
+        }
+    }
+
+    private interface Offer {
+        void accept(TraceId traceId, int span);
+    }
+
+    private void offerWinners(ExemplarSlots slots, long[] starts, Offer offer) {
+        int[] traceStart = table.traceSpanStart();
+        TraceId[] traces = new TraceId[slots.count()];
+        long[] priorities = new long[slots.count()];
+        int[] spans = new int[slots.count()];
+        for (int t = 0; t < table.traceCount(); t++) {
+            int end = traceStart[t + 1];
+            int first = counted.next(traceStart[t], end);
+            if (first == end) {
                 continue;
             }
-            TraceId traceId = table.traceId(t);
-            if (exemplars.mayEnter(traceId, starts[span])) {
-                one[0] = span;
-                groups.load(one, 1, group);
-                exemplars.add(
-                        new ExemplarSet.Candidate(
-                                traceId,
-                                keys.get(group[0]),
-                                exponent(one),
-                                new Exemplar(
-                                        labels(traceId, shown, span), value(one), starts[span])));
+            TraceId id = table.traceId(t);
+            long priority = ExemplarSlots.priority(id);
+            for (int span = first; span < end; span = counted.next(span + 1, end)) {
+                int slot = slots.slot(starts[span]);
+                if (slot < 0) {
+                    continue;
+                }
+                int order =
+                        traces[slot] == null ? -1 : Long.compareUnsigned(priority, priorities[slot]);
+                if (order < 0 || (order == 0 && starts[span] < starts[spans[slot]])) {
+                    traces[slot] = id;
+                    priorities[slot] = priority;
+                    spans[slot] = span;
+                }
+            }
+        }
+        for (int slot = 0; slot < traces.length; slot++) {
+            if (traces[slot] != null) {
+                offer.accept(traces[slot], spans[slot]);
             }
         }
     }

@@ -80,13 +80,25 @@ final class GroupedSeries extends UnitSeries {
     void add(UnitSeries other) {
         GroupedSeries theirs = (GroupedSeries) other;
         for (int g = 0; g < theirs.keys.size(); g++) {
-            SeriesKey key = theirs.keys.get(g);
-            if (!groups.containsKey(key)) {
-                memory.reserve(key.memoryBytes(), size());
-            }
-            accumulator.add(group(key), theirs.accumulator, g);
+            accumulator.add(groupOf(theirs.keys.get(g)), theirs.accumulator, g);
         }
-        exemplars.add(theirs.exemplars);
+        addExemplars(theirs);
+    }
+
+    /** As {@link #group}; reserves the memory of a new key. */
+    int groupOf(SeriesKey key) {
+        if (!groups.containsKey(key)) {
+            memory.reserve(key.memoryBytes(), size());
+        }
+        return group(key);
+    }
+
+    void addExemplars(GroupedSeries other) {
+        exemplars.add(other.exemplars);
+    }
+
+    Accumulator accumulator() {
+        return accumulator;
     }
 
     @Override

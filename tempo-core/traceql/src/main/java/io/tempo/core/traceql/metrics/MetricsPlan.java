@@ -118,6 +118,25 @@ public final class MetricsPlan {
                 || units.stream().anyMatch(unit -> unit.plan().readsAllAttributes());
     }
 
+    /**
+     * The functions of the query; empty if one compares attributes, extrapolates, or samples at a
+     * given rate. Adaptive sampling only permits an estimate, so exact counts serve it too.
+     */
+    public List<Aggregation> aggregations() {
+        List<Aggregation> all = new ArrayList<>();
+        for (int u = 0; u < units.size(); u++) {
+            MetricsUnit unit = units.get(u);
+            if (!(unit.function() instanceof MetricsFunction.OverTime function)
+                    || unit.extrapolated()
+                    || unit.sampling().every() > 1) {
+                return List.of();
+            }
+            ExemplarSlots slots = new ExemplarSlots(unit.axis(), unit.exemplars());
+            all.add(new Aggregation(parts.get(u).pipeline, function, slots));
+        }
+        return all;
+    }
+
     List<MetricsUnit> units() {
         return units;
     }

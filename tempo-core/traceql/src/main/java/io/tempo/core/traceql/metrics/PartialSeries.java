@@ -51,6 +51,19 @@ public final class PartialSeries {
         }
     }
 
+    /**
+     * Begins to add spans that were counted earlier. Nothing else is added until that is finished.
+     *
+     * @param aggregation its place in {@link MetricsPlan#aggregations}
+     * @param expectedCounts about how often {@link SeriesInput#add} will be called
+     */
+    public SeriesInput input(int aggregation, int expectedCounts) {
+        return new SeriesInput(
+                plan.units().get(aggregation),
+                (GroupedSeries) units.get(aggregation),
+                expectedCounts);
+    }
+
     /** Heap bytes held, about. */
     public long memoryBytes() {
         return memory.bytes() + exemplarBytes;

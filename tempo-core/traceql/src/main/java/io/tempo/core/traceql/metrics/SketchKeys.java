@@ -6,7 +6,7 @@ package io.tempo.core.traceql.metrics;
  * is relative to the value (Masson, Rim, Lee: DDSketch, VLDB 2019). A bucket includes its bound
  * that is farther from zero. Keys have the order of their values; zero has the key 0.
  */
-final class SketchKeys {
+public final class SketchKeys {
 
     /** Buckets are at most 0.8% wide. */
     static final int FINEST_SCALE = 7;
@@ -19,10 +19,16 @@ final class SketchKeys {
     private SketchKeys() {}
 
     /** The key of a value that is not NaN, at {@link #FINEST_SCALE}. */
-    static int of(double value) {
+    public static int of(double value) {
         long bits = Double.doubleToRawLongBits(value);
         int magnitude = (int) (((bits & Long.MAX_VALUE) - 1) >> (MANTISSA_BITS - FINEST_SCALE)) + 1;
         return bits < 0 ? -magnitude : magnitude;
+    }
+
+    /** The bound that a bucket at {@link #FINEST_SCALE} includes. */
+    public static double bound(int key) {
+        long bits = (long) Math.abs(key) << (MANTISSA_BITS - FINEST_SCALE);
+        return Math.copySign(Double.longBitsToDouble(bits), key);
     }
 
     /** The key at scale 0 of the bucket that ends at 2<sup>exponent</sup>. */

@@ -40,6 +40,14 @@ final class Sums extends Accumulator {
         }
     }
 
+    /** Adds the sum of some values, and what rounding has taken from it. */
+    void addTotal(int group, int interval, double sum, double itsLoss, long count) {
+        int at = group * intervals + interval;
+        add(at, sum);
+        lost.cells[at] += itsLoss;
+        weights.cells[at] += count;
+    }
+
     private void add(int at, double value) {
         double sum = sums.cells[at];
         double next = sum + value;

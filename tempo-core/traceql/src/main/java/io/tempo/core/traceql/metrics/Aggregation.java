@@ -1,0 +1,13 @@
+package io.tempo.core.traceql.metrics;
+
+import io.tempo.core.traceql.MetricsFunction;
+import io.tempo.core.traceql.Pipeline;
+
+/**
+ * One function of a metrics query that counts every matching span once, so that it can be computed
+ * from counts that were made earlier.
+ *
+ * @param pipeline selects the spans
+ */
+public record Aggregation(
+        Pipeline pipeline, MetricsFunction.OverTime function, ExemplarSlots exemplars) {}

@@ -1,0 +1,75 @@
+package io.tempo.core.traceql.metrics;
+
+import io.tempo.core.model.Divisor;
+import io.tempo.core.model.TraceId;
+
+/**
+ * The periods over which a query spreads its exemplars. In each, the traces with the lowest {@link
+ * #priority} win, so the choice depends neither on the order of tables nor on how they are merged.
+ *
+ * <p>A short axis is cut into equal slots of two exemplars. On a long one the slots are
+ * <em>aligned</em>: they consist of whole quarters of an hour and have one exemplar, the winning
+ * trace's earliest span there. A rollup can then reproduce the choice from one span per group and
+ * quarter. Immutable.
+ */
+public final class ExemplarSlots {
+
+    /** Aligned slots begin and end at multiples of this; only the last may end earlier. */
+    public static final long QUARTER_NANOS = 900_000_000_000L;
+
+    /** Shorter axes would have too few exemplars if their slots were aligned. */
+    private static final int FEWEST_QUARTERS = 24;
+
+    private final long startNanos;
+    private final Divisor slotNanos;
+    private final int count;
+    private final boolean aligned;
+
+    /**
+     * Cuts an axis into slots.
+     *
+     * @param budget the maximum number of exemplars
+     */
+    ExemplarSlots(TimeAxis axis, int budget) {
+        long nanos = axis.endNanos() - axis.startNanos();
+        aligned = budget > 0 && nanos / QUARTER_NANOS >= Math.max(FEWEST_QUARTERS, budget / 4);
+        if (aligned) {
+            startNanos = Math.ceilDiv(axis.startNanos(), QUARTER_NANOS) * QUARTER_NANOS;
+            long quarters = Math.ceilDiv(axis.endNanos() - startNanos, QUARTER_NANOS);
+            long each = Math.ceilDiv(quarters, budget);
+            slotNanos = new Divisor(each * QUARTER_NANOS);
+            count = (int) Math.ceilDiv(quarters, each);
+        } else {
+            int slots = (int) Math.min(Math.max(1, budget / 2), nanos);
+            startNanos = axis.startNanos();
+            slotNanos = new Divisor((nanos - 1) / slots + 1);
+            count = budget == 0 ? 0 : slots;
+        }
+    }
+
+    /** The number of slots; 0 if no exemplars are wanted. */
+    public int count() {
+        return count;
+    }
+
+    /** Whether the slots consist of whole quarters of an hour. */
+    public boolean isAligned() {
+        return aligned;
+    }
+
+    /** The slot of a time on the axis; -1 before the first aligned slot. */
+    public int slot(long nanos) {
+        return nanos <= startNanos ? -1 : (int) slotNanos.divide(nanos - startNanos - 1);
+    }
+
+    /**
+     * The rank of a trace, to be compared unsigned. Spreads ids that are not random with the
+     * finalizer of splitmix64 (Steele, Lea, Flood, 2014). Stored rollups depend on it.
+     */
+    public static long priority(TraceId id) {
+        long h = id.high() * 0x9E3779B97F4A7C15L + id.low();
+        h = (h ^ (h >>> 30)) * 0xBF58476D1CE4E5B9L;
+        h = (h ^ (h >>> 27)) * 0x94D049BB133111EBL;
+        return h ^ (h >>> 31);
+    }
+}
