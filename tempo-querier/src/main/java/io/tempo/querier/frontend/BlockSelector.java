@@ -35,6 +35,13 @@ final class BlockSelector {
 
     /** The stored blocks in the window of a task, without what indexes exclude. */
     BlockSelection select(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
+        BlockSelection selection = open(session, task);
+        selection.exclude(task.condition());
+        return selection;
+    }
+
+    /** The stored blocks in the window of a task, with their index files; nothing is excluded. */
+    BlockSelection open(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
         List<BlockMeta> blocks =
                 session.sources().stream()
                         .flatMap(sources -> sources.blocks().stream())
@@ -45,9 +52,7 @@ final class BlockSelector {
         if (!task.usesIndex()) {
             return new BlockSelection(session.query(), indexes, blocks, window, "index=false");
         }
-        BlockSelection selection = open(session.query(), blocks, window);
-        selection.exclude(task.condition());
-        return selection;
+        return open(session.query(), blocks, window);
     }
 
     /** Those of some blocks that may have spans of a trace. */

@@ -47,6 +47,7 @@ public final class QueryFrontend {
 
     private final SourceOpener opener;
     private final BlockSelector selector;
+    private final RollupAnswers rollups;
     private final JobQueue queue;
     private final QueryFrontendConfig config;
     private final AnswerMemory answers;
@@ -73,6 +74,7 @@ public final class QueryFrontend {
             Clock clock) {
         this.opener = new SourceOpener(recent, blocks, clock);
         this.selector = new BlockSelector(indexes);
+        this.rollups = new RollupAnswers(indexes.cacheBytes());
         this.queue = queue;
         this.config = config;
         this.answers = new AnswerMemory(answers);
@@ -173,9 +175,13 @@ public final class QueryFrontend {
             throws InterruptedException {
         PartialSeries all = task.plan().empty();
         TimeAxis axis = task.plan().request().axis();
+        BlockSelection selection = selector.open(session, task);
+        rollups.add(task.plan(), selection, all);
+        session.hold(all.memoryBytes());
+        selection.exclude(task.condition());
         QueryRun.Plan plan =
                 new QueryRun.Plan(
-                        plan(session, task, config.metrics().targetBytesPerJob()),
+                        plan(session, task, selection, config.metrics().targetBytesPerJob()),
                         job -> true,
                         (job, result) -> {
                             all.add(task.answerOf(result).series());

@@ -7,6 +7,7 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.index.rollup.RollupPart;
 import io.tempo.core.index.search.TimesPart;
 import io.tempo.core.index.search.ValuesPart;
 
@@ -24,7 +25,7 @@ final class IndexParts {
      * In the order in which they see a row group. {@link ValuesPart} is last, because it releases
      * the columns of attributes as it goes.
      */
-    static final List<IndexPart> ALL = List.of(new TimesPart(), new ValuesPart());
+    static final List<IndexPart> ALL = List.of(new TimesPart(), new RollupPart(), new ValuesPart());
 
     private IndexParts() {}
 

@@ -98,6 +98,13 @@ public final class PageInput {
         return value;
     }
 
+    /** As {@link #readBytes}, without a copy. */
+    public ByteBuffer readSlice() throws IOException {
+        int length = readCount();
+        bytes.position(bytes.position() + length);
+        return bytes.slice(bytes.position() - length, length);
+    }
+
     public String readText() throws IOException {
         return new String(readBytes(), UTF_8);
     }

@@ -1,0 +1,43 @@
+package io.tempo.core.index.rollup;
+
+import java.util.Arrays;
+
+/**
+ * Writes numbers below 2<sup>50</sup> as exponential Golomb codes (Teuhola, 1978), least
+ * significant bit first. A code of order k takes k + 1 bits for numbers below 2<sup>k</sup>, and
+ * two more for each doubling. For one thread.
+ */
+final class BitOutput {
+
+    private byte[] bytes = new byte[32];
+    private int size;
+    private long pending;
+    private int pendingBits;
+
+    void write(long value, int order) {
+        long shifted = value + (1L << order);
+        int bits = Long.SIZE - 1 - Long.numberOfLeadingZeros(shifted);
+        append(1L << (bits - order), bits - order + 1);
+        append(shifted ^ (1L << bits), bits);
+    }
+
+    private void append(long value, int bits) {
+        if (size + Long.BYTES > bytes.length) {
+            bytes = Arrays.copyOf(bytes, 2 * bytes.length);
+        }
+        pending |= value << pendingBits;
+        for (pendingBits += bits; pendingBits >= Byte.SIZE; pendingBits -= Byte.SIZE) {
+            bytes[size++] = (byte) pending;
+            pending >>>= Byte.SIZE;
+        }
+    }
+
+    /** The codes so far, filled up to a whole byte. */
+    byte[] toBytes() {
+        byte[] all = Arrays.copyOf(bytes, pendingBits == 0 ? size : size + 1);
+        if (pendingBits > 0) {
+            all[size] = (byte) pending;
+        }
+        return all;
+    }
+}

@@ -1,0 +1,88 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.traceql.metrics.ExemplarSlots;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The span of a group that would be the exemplar of a quarter of an hour.
+ *
+ * @param place its number among the spans of its trace, in stored order
+ */
+record Candidate(
+        int group,
+        TraceId trace,
+        long startNanos,
+        int place,
+        long durationNanos,
+        long nestedSetParent) {
+
+    /** The one that a scan prefers comes first. */
+    static final Comparator<Candidate> BEST_FIRST =
+            Comparator.comparing(Candidate::priority, Long::compareUnsigned)
+                    .thenComparingLong(Candidate::startNanos)
+                    .thenComparingInt(Candidate::place);
+
+    long priority() {
+        return ExemplarSlots.priority(trace);
+    }
+
+    static long quarter(long startNanos) {
+        return (startNanos - 1) / ExemplarSlots.QUARTER_NANOS;
+    }
+
+    /** One trace mostly wins in all its groups; in this order its id is written once. */
+    static byte[] encode(List<Candidate> candidates) {
+        List<Candidate> sorted = new ArrayList<>(candidates);
+        sorted.sort(
+                Comparator.comparingLong((Candidate c) -> quarter(c.startNanos))
+                        .thenComparing(BEST_FIRST));
+        PageOutput out = new PageOutput();
+        TraceId trace = null;
+        long start = 0;
+        for (Candidate candidate : sorted) {
+            boolean another = !candidate.trace.equals(trace);
+            trace = candidate.trace;
+            out.writeVarint(2L * candidate.group + (another ? 1 : 0));
+            if (another) {
+                out.writeLong(trace.high());
+                out.writeLong(trace.low());
+            }
+            out.writeZigzag(candidate.startNanos - start);
+            start = candidate.startNanos;
+            out.writeVarint(candidate.place);
+            out.writeVarint(candidate.durationNanos);
+            out.writeZigzag(candidate.nestedSetParent);
+        }
+        return out.toByteArray();
+    }
+
+    /** Decodes the candidates of a tier, whose groups are numbered from one to before another. */
+    static List<Candidate> decode(PageInput in, int fromGroup, int toGroup) throws IOException {
+        List<Candidate> candidates = new ArrayList<>();
+        TraceId trace = new TraceId(0, 0);
+        long start = 0;
+        while (in.remaining() > 0) {
+            int head = in.readVarint(2 * (toGroup - fromGroup) - 1);
+            if (head % 2 == 1) {
+                trace = new TraceId(in.readLong(), in.readLong());
+            }
+            start += in.readZigzag();
+            candidates.add(
+                    new Candidate(
+                            fromGroup + head / 2,
+                            trace,
+                            start,
+                            in.readVarint(Integer.MAX_VALUE),
+                            in.readVarint(),
+                            in.readZigzag()));
+        }
+        return candidates;
+    }
+}

@@ -1,0 +1,61 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.TraceQl;
+
+/**
+ * Something that all spans of a group have in common.
+ *
+ * @param text the canonical text of the expression, by which it is recognized in queries
+ */
+record Dimension(Type type, FieldExpression expression, String text) {
+
+    static final Dimension SERVICE = of(Type.TEXT, "resource.service.name");
+    static final Dimension NAME = of(Type.TEXT, "name");
+    static final Dimension KIND = of(Type.CODE, "kind");
+    static final Dimension STATUS = of(Type.CODE, "status");
+    static final Dimension ROOT = of(Type.CONDITION, "nestedSetParent < 0");
+
+    /** What the value of a dimension is. */
+    enum Type {
+        /** A field with a string, or none. */
+        TEXT,
+        /** A field with OTLP's number. */
+        CODE,
+        /** 1 if the span meets a condition, else 0. */
+        CONDITION,
+        /** 1 if any span of its trace meets a condition, else 0. */
+        IN_TRACE
+    }
+
+    static Dimension of(Type type, String expression) {
+        FieldExpression parsed =
+                type == Type.TEXT || type == Type.CODE
+                        ? TraceQl.parseAttribute(expression)
+                        : condition(expression);
+        return new Dimension(type, parsed, parsed.text());
+    }
+
+    static FieldExpression condition(String expression) {
+        Pipeline pipeline = (Pipeline) TraceQl.parseAndValidate("{" + expression + "}").body();
+        return ((SpansetFilter) pipeline.stages().getFirst()).expression();
+    }
+
+    boolean isField() {
+        return expression instanceof Field;
+    }
+
+    /** The column of a {@link Type#CODE}. */
+    NumberField codes() {
+        return equals(KIND) ? NumberField.SPAN_KIND : NumberField.SPAN_STATUS;
+    }
+
+    /** The key of the span attribute that stands for it in a table of groups. */
+    String key() {
+        return type + " " + text;
+    }
+}

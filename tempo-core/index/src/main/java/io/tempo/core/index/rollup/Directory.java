@@ -1,0 +1,27 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.Weighed;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Map;
+
+/**
+ * The page of a block's rollup that tells which other pages a query needs.
+ *
+ * @param views without those that were left out
+ */
+record Directory(Timeline timeline, Map<View, Groups> views) implements Weighed {
+
+    static Directory decode(ByteBuffer page) throws IOException {
+        PageInput in = new PageInput(page);
+        return new Directory(Timeline.read(in), Groups.readAll(in));
+    }
+
+    @Override
+    public long memoryBytes() {
+        return timeline.memoryBytes()
+                + views.values().stream().mapToLong(groups -> 1024 + groups.memoryBytes()).sum();
+    }
+}

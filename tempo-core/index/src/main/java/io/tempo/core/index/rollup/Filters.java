@@ -1,0 +1,33 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.Stage;
+import io.tempo.core.traceql.engine.Dialect;
+import io.tempo.core.traceql.engine.QueryPlan;
+import io.tempo.core.traceql.engine.TableEvaluation;
+
+import java.util.List;
+
+/** Evaluates conditions on spans as a metrics query does. */
+final class Filters {
+
+    private static final FieldExpression TRUE = Dimension.condition("true");
+
+    private Filters() {}
+
+    /** Selects the spans that meet all conditions. */
+    static QueryPlan plan(List<FieldExpression> conditions) {
+        List<Stage> stages =
+                (conditions.isEmpty() ? List.of(TRUE) : conditions)
+                        .stream().<Stage>map(each -> new SpansetFilter(each, each.at())).toList();
+        return QueryPlan.of(new Pipeline(stages, TRUE.at()), Dialect.REFERENCE);
+    }
+
+    /** Runs a plan without a time window. */
+    static TableEvaluation evaluate(QueryPlan plan, TraceTable table) {
+        return plan.evaluate(table, 0, 0, () -> false);
+    }
+}

@@ -1,0 +1,168 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.AttributeColumn;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.model.ValueType;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The groups of one view in one block, numbered tier by tier. Immutable. */
+final class Groups {
+
+    private final View view;
+    private final int[] tierStart;
+    private final ByteStrings texts;
+
+    /** By dimension, then by group. A text is its id plus one, and 0 where there is none. */
+    private final long[][] values;
+
+    private final RowTable table;
+
+    private Groups(View view, int[] tierStart, ByteStrings texts, long[][] values) {
+        this.view = view;
+        this.tierStart = tierStart;
+        this.texts = texts;
+        this.values = values;
+        this.table = new RowTable(tierStart[view.tiers()], List.of());
+        for (int d = 0; d < values.length; d++) {
+            put(table, view.dimensions.get(d), view.dimensions.get(d).key(), values[d]);
+        }
+    }
+
+    /** Whether the groups are told apart by the first so many dimensions of the view. */
+    boolean hasDimensions(int count) {
+        return values.length >= count;
+    }
+
+    /** The first group of a tier; after the last tier, the number of groups. */
+    int start(int tier) {
+        return tierStart[tier];
+    }
+
+    /** One row for each group; attributes and conditions have their {@link Dimension#key}. */
+    TraceTable table() {
+        return table;
+    }
+
+    /** Candidates of {@link View#OPERATIONS} as spans with their real fields. */
+    TraceTable table(List<Candidate> spans) {
+        RowTable rows = new RowTable(spans.size(), spans.stream().map(Candidate::trace).toList());
+        for (int d = 0; d < values.length; d++) {
+            long[] column = values[d];
+            if (view.dimensions.get(d).isField()) {
+                long[] picked = spans.stream().mapToLong(span -> column[span.group()]).toArray();
+                put(rows, view.dimensions.get(d), TraceTable.SERVICE_NAME, picked);
+            }
+        }
+        rows.numbers.put(
+                NumberField.SPAN_START, spans.stream().mapToLong(Candidate::startNanos).toArray());
+        rows.numbers.put(
+                NumberField.SPAN_DURATION,
+                spans.stream().mapToLong(Candidate::durationNanos).toArray());
+        rows.numbers.put(
+                NumberField.SPAN_NESTED_SET_PARENT,
+                spans.stream().mapToLong(Candidate::nestedSetParent).toArray());
+        return rows;
+    }
+
+    private void put(RowTable rows, Dimension dimension, String key, long[] column) {
+        if (dimension.type() == Dimension.Type.CODE) {
+            rows.numbers.put(dimension.codes(), column);
+        } else if (dimension.equals(Dimension.NAME)) {
+            int[] ids = Arrays.stream(column).mapToInt(id -> (int) id - 1).toArray();
+            rows.strings.put(StringField.SPAN_NAME, new StringColumn(ids, texts));
+        } else {
+            byte[] types = new byte[column.length];
+            long[] bits = column.clone();
+            for (int row = 0; row < types.length; row++) {
+                if (!dimension.isField()) {
+                    types[row] = ValueType.BOOL;
+                } else if (column[row] > 0) {
+                    types[row] = ValueType.STRING;
+                    bits[row]--;
+                }
+            }
+            rows.attributes.put(key, new AttributeColumn(types, bits, texts, new long[0]));
+        }
+    }
+
+    long memoryBytes() {
+        return texts.memoryBytes() + table.spanCount() * (4 + 17L * values.length);
+    }
+
+    /**
+     * Writes groups.
+     *
+     * @param tiers for each group of each tier, a String or null for each text and a Long for each
+     *     other dimension
+     */
+    static void write(int dimensions, List<List<List<Object>>> tiers, PageOutput out) {
+        out.writeVarint(dimensions);
+        tiers.forEach(groups -> out.writeVarint(groups.size()));
+        Map<String, Integer> ids = new LinkedHashMap<>();
+        PageOutput columns = new PageOutput();
+        for (int d = 0; d < dimensions; d++) {
+            for (List<List<Object>> groups : tiers) {
+                for (List<Object> group : groups) {
+                    columns.writeZigzag(
+                            switch (group.get(d)) {
+                                case null -> 0;
+                                case String text -> ids.computeIfAbsent(text, _ -> ids.size() + 1);
+                                case Object number -> (Long) number;
+                            });
+                }
+            }
+        }
+        out.writeVarint(ids.size());
+        ids.keySet().forEach(out::writeText);
+        out.writeRaw(columns.toByteArray());
+    }
+
+    /** Reads the groups of all views; a view that was left out has 0 dimensions. */
+    static Map<View, Groups> readAll(PageInput in) throws IOException {
+        Map<View, Groups> all = new EnumMap<>(View.class);
+        for (View view : View.values()) {
+            int dimensions = in.readVarint(view.dimensions.size());
+            if (dimensions > 0) {
+                all.put(view, read(view, dimensions, in));
+            }
+        }
+        return all;
+    }
+
+    private static Groups read(View view, int dimensions, PageInput in) throws IOException {
+        int[] tierStart = new int[view.tiers() + 1];
+        for (int tier = 0; tier < view.tiers(); tier++) {
+            tierStart[tier + 1] = tierStart[tier] + in.readCount();
+        }
+        byte[][] texts = new byte[in.readCount()][];
+        for (int i = 0; i < texts.length; i++) {
+            texts[i] = in.readBytes();
+        }
+        long[][] values = new long[dimensions][tierStart[view.tiers()]];
+        for (int d = 0; d < dimensions; d++) {
+            Dimension dimension = view.dimensions.get(d);
+            int least = dimension.equals(Dimension.NAME) ? 1 : 0;
+            for (int group = 0; group < values[d].length; group++) {
+                long value = in.readZigzag();
+                if (dimension.type() == Dimension.Type.TEXT
+                        && (value < least || value > texts.length)) {
+                    throw new IOException("a group has text " + value + " of " + texts.length);
+                }
+                values[d][group] = value;
+            }
+        }
+        return new Groups(view, tierStart, ByteStrings.copyOf(texts), values);
+    }
+}

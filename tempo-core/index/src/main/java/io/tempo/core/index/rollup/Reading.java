@@ -1,0 +1,217 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.traceql.engine.Bits;
+import io.tempo.core.traceql.engine.TableEvaluation;
+import io.tempo.core.traceql.metrics.ExemplarSlots;
+import io.tempo.core.traceql.metrics.SeriesInput;
+import io.tempo.core.traceql.metrics.TimeAxis;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.IntUnaryOperator;
+
+/** What one function of a query takes from the rollup of one block. For one thread. */
+final class Reading {
+
+    private final ViewQuery query;
+    private final TimeAxis axis;
+    private final Timeline timeline;
+    private final Groups groups;
+    private final TableEvaluation evaluation;
+    private final Bits selected;
+
+    /** The sections that it needs, with the numbers of their pages. */
+    private final Map<Section, Integer> needed = new LinkedHashMap<>();
+
+    private List<Candidate> exemplars = List.of();
+
+    private Reading(ViewQuery query, TimeAxis axis, Timeline timeline, Groups groups) {
+        this.query = query;
+        this.axis = axis;
+        this.timeline = timeline;
+        this.groups = groups;
+        this.evaluation = Filters.evaluate(query.filter(), groups.table());
+        this.selected = evaluation.candidates();
+    }
+
+    /** Chooses the smallest sections that give the exact answer; empty if some are missing. */
+    static Optional<Reading> plan(
+            ViewQuery query, TimeAxis axis, IndexFile file, int member, Directory directory) {
+        Groups groups = directory.views().get(query.view());
+        if (groups == null || !groups.hasDimensions(query.dimensions())) {
+            return Optional.empty();
+        }
+        Reading reading = new Reading(query, axis, directory.timeline(), groups);
+        for (int tier = 0; tier < query.view().tiers(); tier++) {
+            if (!reading.selected.any(groups.start(tier), groups.start(tier + 1))) {
+                continue;
+            }
+            List<Section> candidates = List.of(new Section.OfExemplars(query.view(), tier));
+            if (!reading.needSmallest(reading.sources(tier), file, member)
+                    || (query.hasExemplars() && !reading.needSmallest(candidates, file, member))) {
+                return Optional.empty();
+            }
+        }
+        return Optional.of(reading);
+    }
+
+    /** The sections that each have what the function adds up, in cells that fit the axis. */
+    private List<Section> sources(int tier) {
+        if (query.precision().isEmpty()) {
+            return timeline.fits(axis, Layer.HOUR_NANOS)
+                    ? List.of(new Section.OfTotals(query.view(), tier))
+                    : List.of();
+        }
+        return Arrays.stream(Layer.values())
+                .filter(layer -> layer.precision.compareTo(query.precision().get()) >= 0)
+                .filter(layer -> timeline.fits(axis, layer.cellNanos()))
+                .<Section>map(layer -> new Section.OfCounts(query.view(), tier, layer))
+                .toList();
+    }
+
+    private boolean needSmallest(List<Section> sections, IndexFile file, int member) {
+        Section smallest = null;
+        long least = Long.MAX_VALUE;
+        for (Section section : sections) {
+            int page = RollupPart.page(file, member, section);
+            long bytes = page < 0 ? 0 : file.pageBytes(RollupPart.SECTIONS, page);
+            if (bytes > 0 && bytes < least) {
+                smallest = section;
+                least = bytes;
+            }
+        }
+        if (smallest != null) {
+            needed.put(smallest, RollupPart.page(file, member, smallest));
+        }
+        return smallest != null;
+    }
+
+    /** The pages of {@link RollupPart#SECTIONS} that the other methods are to be given. */
+    Iterable<Integer> pages() {
+        return needed.values();
+    }
+
+    /**
+     * Finds the block's best span in each slot of exemplars.
+     *
+     * @return false if the axis ends within a quarter of an hour whose best span is too late
+     */
+    boolean chooseExemplars(Map<Integer, ByteBuffer> pages) throws IOException {
+        ExemplarSlots slots = query.exemplars();
+        Candidate[] best = new Candidate[slots.count()];
+        long end = axis.endNanos();
+        long lastQuarter = Candidate.quarter(end);
+        boolean inLastQuarter = timeline.overlaps(lastQuarter * ExemplarSlots.QUARTER_NANOS, end);
+        boolean histogram = query.precision().equals(Optional.of(Precision.POWERS_OF_TWO));
+        for (Map.Entry<Section, Integer> entry : needed.entrySet()) {
+            if (!(entry.getKey() instanceof Section.OfExemplars(View _, int tier))) {
+                continue;
+            }
+            PageInput in = new PageInput(pages.get(entry.getValue()));
+            for (Candidate span :
+                    Candidate.decode(in, groups.start(tier), groups.start(tier + 1))) {
+                if (!selected.get(span.group()) || (histogram && span.durationNanos() < 2)) {
+                    continue;
+                }
+                if (span.startNanos() <= end) {
+                    int slot = slots.slot(span.startNanos());
+                    if (slot >= 0
+                            && (best[slot] == null
+                                    || Candidate.BEST_FIRST.compare(span, best[slot]) < 0)) {
+                        best[slot] = span;
+                    }
+                } else if (inLastQuarter && Candidate.quarter(span.startNanos()) == lastQuarter) {
+                    return false;
+                }
+            }
+        }
+        exemplars = new ArrayList<>(Arrays.asList(best));
+        exemplars.removeIf(Objects::isNull);
+        return true;
+    }
+
+    /** Adds the counts and the chosen exemplars to the function's series. */
+    void addTo(SeriesInput series, Map<Integer, ByteBuffer> pages) throws IOException {
+        if (needed.isEmpty()) {
+            return;
+        }
+        IntUnaryOperator seriesOfGroup = series.groups(evaluation, query.by());
+        for (Map.Entry<Section, Integer> entry : needed.entrySet()) {
+            Section section = entry.getKey();
+            PageInput in = new PageInput(pages.get(entry.getValue()));
+            int to = groups.start(section.tier() + 1);
+            for (int group = groups.start(section.tier()); group < to; group++) {
+                switch (section) {
+                    case Section.OfCounts counts -> {
+                        ByteBuffer encoded = in.readSlice();
+                        if (selected.get(group)) {
+                            addCounts(encoded, counts.layer(), group, seriesOfGroup, series);
+                        }
+                    }
+                    case Section.OfTotals _ -> addTotals(in, group, seriesOfGroup, series);
+                    case Section.OfExemplars _ -> {}
+                }
+            }
+        }
+        if (!exemplars.isEmpty()) {
+            series.addExemplars(groups.table(exemplars));
+        }
+    }
+
+    private void addCounts(
+            ByteBuffer encoded,
+            Layer layer,
+            int group,
+            IntUnaryOperator seriesOfGroup,
+            SeriesInput series)
+            throws IOException {
+        long cellNanos = layer.cellNanos();
+        int target = -1;
+        int interval = -1;
+        long lastCell = -1; // that is known to be in that interval
+        for (Counts.Reader in = new Counts.Reader(encoded); in.next(); ) {
+            if (in.cell > lastCell) {
+                long time = timeline.timeOf(in.cell, cellNanos);
+                if (time > axis.endNanos()) {
+                    return;
+                }
+                interval = axis.interval(time);
+                long intervalEnd = axis.startNanos() + (interval + 1) * axis.stepNanos();
+                lastCell = Math.max(in.cell, intervalEnd / cellNanos - 1);
+            }
+            double nanos = layer.precision.nanos(in.bin);
+            if (interval >= 0 && series.counts(nanos)) {
+                target = target < 0 ? seriesOfGroup.applyAsInt(group) : target;
+                series.add(target, interval, nanos, in.count);
+            }
+        }
+    }
+
+    private void addTotals(
+            PageInput in, int group, IntUnaryOperator seriesOfGroup, SeriesInput series)
+            throws IOException {
+        for (int hours = in.readCount(); hours > 0; hours--) {
+            int interval = axis.interval(timeline.timeOf(in.readVarint(), Layer.HOUR_NANOS));
+            Totals totals = Totals.read(in);
+            if (interval >= 0 && selected.get(group)) {
+                series.addTotals(
+                        seriesOfGroup.applyAsInt(group),
+                        interval,
+                        totals.spans,
+                        totals.sum,
+                        totals.lost,
+                        (double) totals.minNanos / Totals.NANOS_PER_SECOND,
+                        (double) totals.maxNanos / Totals.NANOS_PER_SECOND);
+            }
+        }
+    }
+}

@@ -1,0 +1,145 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.file.IndexPart;
+import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.index.file.PageOutput;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Builds the rollup of one block. What does not fit is left out: a view with too many groups, the
+ * names of spans if these make them too many, and sections beyond the size budget. For one thread.
+ */
+final class RollupBuilder implements IndexPart.Builder {
+
+    /** A day file holds the rollup a second time. */
+    private static final double SHARE_OF_BLOCK = 0.03;
+
+    /** Added to that share, so that small blocks have a rollup too. */
+    private static final int LEAST_BYTES = 32 << 10;
+
+    private static final int BLOCK_BYTES_PER_GROUP = 4000;
+    private static final int LEAST_GROUPS = 1000;
+    private static final int MOST_GROUPS = 30_000;
+    private static final int GROUP_BYTES = 500;
+
+    /** Six tiers each have a buffer and layers, three of them exemplars; few fill all of that. */
+    private static final int MEMORY_SHARES = 16;
+
+    private static final long MOST_TIER_BYTES = 8 << 20;
+
+    /** A layer is stored beside a finer one only if it is this many times smaller. */
+    private static final int LEAST_GAIN = 3;
+
+    private final BlockReader block;
+    private final int maxGroups;
+    private final long tierBytes;
+    private final Counts.Coarsener coarsener = new Counts.Coarsener();
+    private final Timeline.Builder timeline = new Timeline.Builder();
+    private final Map<View, ViewBuilder> views = new EnumMap<>(View.class);
+    private boolean leftOut;
+
+    RollupBuilder(BlockReader block, long memoryBytes) {
+        this.block = block;
+        long affordable =
+                Math.min(
+                        block.meta().size() / BLOCK_BYTES_PER_GROUP, memoryBytes / 4 / GROUP_BYTES);
+        this.maxGroups = Math.clamp(affordable, LEAST_GROUPS, MOST_GROUPS);
+        this.tierBytes = Math.min(MOST_TIER_BYTES, memoryBytes / MEMORY_SHARES);
+        for (View view : View.values()) {
+            views.put(view, builder(view, view.dimensions.size()));
+        }
+    }
+
+    private ViewBuilder builder(View view, int dimensions) {
+        return new ViewBuilder(view, dimensions, maxGroups, tierBytes, coarsener);
+    }
+
+    @Override
+    public void add(int rowGroup, TraceTable table) throws IOException {
+        leftOut = leftOut || !timeline.add(table);
+        for (View view : View.values()) {
+            if (leftOut || (views.containsKey(view) && !views.get(view).add(table))) {
+                views.remove(view);
+            }
+        }
+    }
+
+    @Override
+    public void write(IndexWriter out) throws IOException {
+        if (leftOut) {
+            return;
+        }
+        if (!views.containsKey(View.OPERATIONS)) {
+            addOperationsWithoutNames();
+        }
+        PageOutput directory = new PageOutput();
+        timeline.write(directory);
+        Map<Section, byte[]> pages = new HashMap<>();
+        for (View view : View.values()) {
+            ViewBuilder builder = views.remove(view);
+            if (builder == null) {
+                directory.writeVarint(0);
+            } else {
+                builder.writeGroups(directory);
+                builder.addPages(pages);
+            }
+        }
+        Map<Section, byte[]> kept =
+                select(pages, LEAST_BYTES + (long) (block.meta().size() * SHARE_OF_BLOCK));
+        for (Section section : Section.ALL) {
+            out.page(RollupPart.SECTIONS, kept.getOrDefault(section, new byte[0]));
+        }
+        out.headPage(RollupPart.DIRECTORIES, directory.toByteArray());
+    }
+
+    /** Reads the block again; that is needed only where names contain ids. */
+    private void addOperationsWithoutNames() throws IOException {
+        ViewBuilder builder = builder(View.OPERATIONS, View.OPERATIONS.dimensions.size() - 1);
+        try {
+            for (int rowGroup = 0; rowGroup < block.rowGroupCount(); rowGroup++) {
+                if (!builder.add(block.table(rowGroup))) {
+                    return;
+                }
+            }
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+        views.put(View.OPERATIONS, builder);
+    }
+
+    /** The most important pages that fit a budget, without those that others make unnecessary. */
+    private static Map<Section, byte[]> select(Map<Section, byte[]> pages, long maxBytes) {
+        Map<Section, byte[]> kept = new HashMap<>();
+        for (Section section : Section.ALL) {
+            byte[] page = pages.get(section);
+            if (page == null
+                    || page.length > MOST_TIER_BYTES
+                    || kept.keySet().stream().anyMatch(k -> replaces(k, section, pages))) {
+                continue;
+            }
+            Map<Section, byte[]> with = new HashMap<>(kept);
+            with.keySet().removeIf(other -> replaces(section, other, pages));
+            with.put(section, page);
+            if (with.values().stream().mapToLong(each -> each.length).sum() <= maxBytes) {
+                kept = with;
+            }
+        }
+        return kept;
+    }
+
+    private static boolean replaces(Section one, Section other, Map<Section, byte[]> pages) {
+        return one instanceof Section.OfCounts finer
+                && other instanceof Section.OfCounts coarser
+                && finer.view() == coarser.view()
+                && finer.tier() == coarser.tier()
+                && finer.layer().covers(coarser.layer())
+                && pages.get(one).length < (long) LEAST_GAIN * pages.get(other).length;
+    }
+}

@@ -1,0 +1,120 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.TraceId;
+
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Groups or exemplars as a table, so that the query engine evaluates filters and labels on them as
+ * it does on spans. Each row is a span with its own trace and resource, and has only the columns
+ * that were put in. Thread-safe once it is filled.
+ */
+final class RowTable implements TraceTable {
+
+    private final int rows;
+    private final int[] identity;
+    private final List<TraceId> traces;
+    final Map<NumberField, long[]> numbers = new EnumMap<>(NumberField.class);
+    final Map<StringField, StringColumn> strings = new EnumMap<>(StringField.class);
+
+    /** By key, in whatever scope. */
+    final Map<String, AttributeColumn> attributes = new HashMap<>();
+
+    /**
+     * A table without columns.
+     *
+     * @param traces the id of each row; empty if no query asks for it
+     */
+    RowTable(int rows, List<TraceId> traces) {
+        this.rows = rows;
+        this.identity = IntStream.rangeClosed(0, rows).toArray();
+        this.traces = traces;
+    }
+
+    @Override
+    public int traceCount() {
+        return rows;
+    }
+
+    @Override
+    public int spanCount() {
+        return rows;
+    }
+
+    @Override
+    public int[] traceSpanStart() {
+        return identity;
+    }
+
+    @Override
+    public TraceId traceId(int trace) {
+        return traces.get(trace);
+    }
+
+    @Override
+    public int[] spanResource() {
+        return identity;
+    }
+
+    @Override
+    public int[] spanScope() {
+        return identity;
+    }
+
+    @Override
+    public int resourceCount() {
+        return rows;
+    }
+
+    @Override
+    public int scopeCount() {
+        return rows;
+    }
+
+    @Override
+    public int[] spanEventStart() {
+        return new int[rows + 1];
+    }
+
+    @Override
+    public int[] spanLinkStart() {
+        return new int[rows + 1];
+    }
+
+    @Override
+    public long[] numbers(NumberField field) {
+        return numbers.get(field);
+    }
+
+    @Override
+    public StringColumn strings(StringField field) {
+        return strings.get(field);
+    }
+
+    @Override
+    public AttributeColumn attribute(AttributeScope scope, String key) {
+        return attributes.get(key);
+    }
+
+    @Override
+    public Set<String> attributeKeys(AttributeScope scope) {
+        return attributes.keySet();
+    }
+
+    @Override
+    public ServiceStats serviceStats(int trace) {
+        throw new UnsupportedOperationException("a rollup has no whole traces");
+    }
+
+    @Override
+    public long bytesRead() {
+        return 0;
+    }
+}

@@ -1,0 +1,81 @@
+package io.tempo.core.index.rollup;
+
+import static io.tempo.core.index.rollup.Layer.HOUR_SKETCHES;
+import static io.tempo.core.index.rollup.Layer.SECOND_COUNTS;
+import static io.tempo.core.index.rollup.Layer.SECOND_SKETCHES;
+import static io.tempo.core.index.rollup.Layer.STEP_COUNTS;
+import static io.tempo.core.index.rollup.Layer.STEP_HISTOGRAMS;
+import static io.tempo.core.index.rollup.Layer.STEP_SKETCHES;
+import static io.tempo.core.index.rollup.View.CALLS;
+import static io.tempo.core.index.rollup.View.EXTERNAL_CALLS;
+import static io.tempo.core.index.rollup.View.INNER;
+import static io.tempo.core.index.rollup.View.OPERATIONS;
+import static io.tempo.core.index.rollup.View.REQUESTS;
+import static io.tempo.core.index.rollup.View.ROOTS;
+import static io.tempo.core.index.rollup.View.TRACES;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** One page of a block's rollup: something about the groups of one tier of a view. */
+sealed interface Section {
+
+    View view();
+
+    int tier();
+
+    /** For each group, its {@link Counts} after their length in bytes. */
+    record OfCounts(View view, int tier, Layer layer) implements Section {}
+
+    /** The {@link Candidate}s for exemplars. */
+    record OfExemplars(View view, int tier) implements Section {}
+
+    /** The {@link Totals} of each group and hour. */
+    record OfTotals(View view, int tier) implements Section {}
+
+    /**
+     * All sections in their stored order. It is also the order of their importance, in which they
+     * are kept while the size budget lasts.
+     */
+    List<Section> ALL = all();
+
+    /** The place of a section in {@link #ALL}; -1 if it is never stored. */
+    static int number(Section section) {
+        return ALL.indexOf(section);
+    }
+
+    private static List<Section> all() {
+        List<Section> all = new ArrayList<>();
+        add(all, TRACES, 0, STEP_COUNTS, STEP_HISTOGRAMS, SECOND_SKETCHES);
+        add(all, OPERATIONS, ROOTS, SECOND_SKETCHES, SECOND_COUNTS, STEP_SKETCHES);
+        add(all, OPERATIONS, ROOTS, HOUR_SKETCHES, STEP_HISTOGRAMS, STEP_COUNTS);
+        all.add(new OfExemplars(OPERATIONS, ROOTS));
+        add(all, OPERATIONS, REQUESTS, STEP_COUNTS);
+        add(all, OPERATIONS, INNER, STEP_COUNTS);
+        all.add(new OfExemplars(OPERATIONS, REQUESTS));
+        all.add(new OfExemplars(OPERATIONS, INNER));
+        for (Layer layer : List.of(HOUR_SKETCHES, STEP_HISTOGRAMS)) {
+            add(all, OPERATIONS, REQUESTS, layer);
+            add(all, OPERATIONS, INNER, layer);
+        }
+        add(all, EXTERNAL_CALLS, 0, STEP_COUNTS, HOUR_SKETCHES);
+        add(all, CALLS, 0, STEP_COUNTS, HOUR_SKETCHES);
+        for (int tier = ROOTS; tier <= INNER; tier++) {
+            all.add(new OfTotals(OPERATIONS, tier));
+        }
+        add(all, TRACES, 0, SECOND_COUNTS, HOUR_SKETCHES);
+        for (Layer layer : List.of(SECOND_COUNTS, STEP_SKETCHES, SECOND_SKETCHES)) {
+            add(all, OPERATIONS, REQUESTS, layer);
+            add(all, OPERATIONS, INNER, layer);
+        }
+        add(all, EXTERNAL_CALLS, 0, SECOND_SKETCHES);
+        add(all, CALLS, 0, SECOND_SKETCHES);
+        return List.copyOf(all);
+    }
+
+    private static void add(List<Section> all, View view, int tier, Layer... layers) {
+        for (Layer layer : layers) {
+            all.add(new OfCounts(view, tier, layer));
+        }
+    }
+}

@@ -1,0 +1,150 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.index.file.PageOutput;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Counts the spans of one tier's groups within a memory limit. Spans are buffered, sorted, and
+ * encoded as runs. They are kept in the finest layer until that grows too large, then in its
+ * {@linkplain Layer#substitutes substitutes}. For one thread.
+ */
+final class TierCounts {
+
+    /** Of a buffered span, with the room that its array has to grow. */
+    private static final int SPAN_BYTES = 12;
+
+    private static final int RUN_BYTES = 24;
+
+    private final long maxBytes;
+    private final Counts.Coarsener coarsener;
+    private final List<Counts> buffers = new ArrayList<>();
+    private long bufferedBytes;
+    private List<Runs> kept = List.of(new Runs(Layer.SECOND_SKETCHES));
+
+    /** The counts of one layer: for each group, some encoded runs that add up. */
+    private final class Runs {
+        final Layer layer;
+        final List<List<byte[]>> byGroup = new ArrayList<>();
+        long bytes;
+
+        Runs(Layer layer) {
+            this.layer = layer;
+        }
+
+        void add(int group, Counts sorted, Layer itsLayer) {
+            while (byGroup.size() <= group) {
+                byGroup.add(new ArrayList<>(1));
+            }
+            byte[] run = coarsener.convert(sorted, itsLayer, layer).encode();
+            byGroup.get(group).add(run);
+            bytes += run.length + RUN_BYTES;
+        }
+
+        Counts merged(int group) throws IOException {
+            Counts counts = new Counts();
+            for (byte[] run : byGroup.get(group)) {
+                counts.add(run);
+            }
+            if (byGroup.get(group).size() > 1) {
+                counts.sort();
+            }
+            return counts;
+        }
+
+        /** The same spans in a layer that this one covers, with one run for each group. */
+        Runs in(Layer other) throws IOException {
+            Runs runs = new Runs(other);
+            for (int group = 0; group < byGroup.size(); group++) {
+                runs.add(group, merged(group), layer);
+            }
+            return runs;
+        }
+    }
+
+    /**
+     * No spans yet.
+     *
+     * @param maxBytes of the buffer, and of each layer
+     */
+    TierCounts(long maxBytes, Counts.Coarsener coarsener) {
+        this.maxBytes = maxBytes;
+        this.coarsener = coarsener;
+    }
+
+    /** Adds a span. A new group has the number after the highest so far. */
+    void add(int group, long startNanos, long durationNanos) throws IOException {
+        if (group == buffers.size()) {
+            buffers.add(null);
+        }
+        if (buffers.get(group) == null) {
+            buffers.set(group, new Counts());
+        }
+        buffers.get(group)
+                .add((startNanos - 1) / Layer.SECOND_NANOS, Precision.bin(durationNanos), 1);
+        bufferedBytes += SPAN_BYTES;
+        if (bufferedBytes > maxBytes) {
+            spill();
+        }
+    }
+
+    private void spill() throws IOException {
+        for (int group = 0; group < buffers.size(); group++) {
+            Counts buffer = buffers.set(group, null);
+            if (buffer != null) {
+                buffer.sort();
+                for (Runs runs : kept) {
+                    runs.add(group, buffer, Layer.SECOND_SKETCHES);
+                }
+            }
+        }
+        bufferedBytes = 0;
+        List<Runs> fitting = new ArrayList<>();
+        for (Runs runs : kept) {
+            shrink(runs, fitting);
+        }
+        kept = fitting;
+    }
+
+    private void shrink(Runs runs, List<Runs> fitting) throws IOException {
+        if (runs.bytes <= maxBytes) {
+            fitting.add(runs);
+            return;
+        }
+        Runs merged = runs.in(runs.layer);
+        // With less room left, the next spills would each merge all runs again.
+        if (merged.bytes <= maxBytes * 3 / 4) {
+            fitting.add(merged);
+            return;
+        }
+        for (Layer substitute : runs.layer.substitutes()) {
+            shrink(merged.in(substitute), fitting);
+        }
+    }
+
+    /** The pages of those wanted layers that follow from what was kept. Nothing is added later. */
+    Map<Layer, PageOutput> pages(List<Layer> wanted) throws IOException {
+        spill();
+        Map<Layer, PageOutput> pages = new EnumMap<>(Layer.class);
+        for (Runs runs : kept) {
+            List<Layer> layers =
+                    wanted.stream()
+                            .filter(layer -> runs.layer.covers(layer) && !pages.containsKey(layer))
+                            .toList();
+            layers.forEach(layer -> pages.put(layer, new PageOutput()));
+            for (int group = 0; group < buffers.size(); group++) {
+                Counts counts = runs.merged(group);
+                for (Layer layer : layers) {
+                    pages.get(layer)
+                            .writeBytes(coarsener.convert(counts, runs.layer, layer).encode());
+                }
+            }
+        }
+        kept = List.of();
+        return pages;
+    }
+}

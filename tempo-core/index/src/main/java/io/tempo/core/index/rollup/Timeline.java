@@ -1,0 +1,163 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.traceql.metrics.TimeAxis;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.TreeMap;
+
+/**
+ * When the spans of a block start: the first and the last time in each hour that has any. An edge
+ * of a step may cut a cell as long as all its spans are on one side. Immutable.
+ */
+final class Timeline {
+
+    private static final int MAX_HOURS = 24 * 100;
+
+    private final long[] hours;
+    private final long[] first;
+    private final long[] last;
+
+    /**
+     * A scan skips traces that lie outside its window, also those with a span that starts inside
+     * and has, say, no end. Windows with an edge in this range may be affected.
+     */
+    private final long irregularFrom;
+
+    private final long irregularTo;
+
+    private Timeline(long[] first, long[] last, long irregularFrom, long irregularTo) {
+        this.hours = Arrays.stream(first).map(Timeline::hour).toArray();
+        this.first = first;
+        this.last = last;
+        this.irregularFrom = irregularFrom;
+        this.irregularTo = irregularTo;
+    }
+
+    private static long hour(long nanos) {
+        return (nanos - 1) / Layer.HOUR_NANOS;
+    }
+
+    /** Whether a scan counts every span that starts on the axis. */
+    boolean isRegular(TimeAxis axis) {
+        return (axis.startNanos() < irregularFrom || axis.startNanos() > irregularTo)
+                && (axis.endNanos() < irregularFrom || axis.endNanos() > irregularTo);
+    }
+
+    /** Whether a span may start after one time, up to and including another. */
+    boolean overlaps(long afterNanos, long untilNanos) {
+        for (int h = 0; h < first.length; h++) {
+            if (last[h] > afterNanos && first[h] <= untilNanos) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether no edge of an axis separates the spans of a cell of this length. */
+    boolean fits(TimeAxis axis, long cellNanos) {
+        long step = axis.stepNanos();
+        for (int h = 0; h < first.length; h++) {
+            long from = Math.max(first[h], axis.startNanos());
+            long to = Math.min(last[h] - 1, axis.endNanos());
+            if (from > to) {
+                continue;
+            }
+            long edge = axis.startNanos() + Math.ceilDiv(from - axis.startNanos(), step) * step;
+            if (edge <= to
+                    && (edge % cellNanos != 0 || (step <= to - edge && step % cellNanos != 0))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * A time in the same interval as the spans of a cell, on any axis that {@link #fits}.
+     *
+     * @throws IOException if the block has no spans in that hour
+     */
+    long timeOf(long cell, long cellNanos) throws IOException {
+        long start = cell * cellNanos + 1;
+        int h = Arrays.binarySearch(hours, hour(start));
+        if (h < 0) {
+            throw new IOException("a rollup has counts in an hour without spans");
+        }
+        return Math.max(start, first[h]);
+    }
+
+    long memoryBytes() {
+        return 3L * Long.BYTES * hours.length;
+    }
+
+    static Timeline read(PageInput in) throws IOException {
+        long[] first = new long[in.readCount()];
+        long[] last = new long[first.length];
+        for (int h = 0; h < first.length; h++) {
+            first[h] = in.readLong();
+            last[h] = in.readLong();
+        }
+        return new Timeline(first, last, in.readLong(), in.readLong());
+    }
+
+    /** Collects the times of a block's spans. For one thread. */
+    static final class Builder {
+        private final TreeMap<Long, long[]> hours = new TreeMap<>();
+        private long irregularFrom = Long.MAX_VALUE;
+        private long irregularTo = Long.MIN_VALUE;
+
+        /** Adds the spans of a table; false if the block has too many hours for a rollup. */
+        boolean add(TraceTable table) {
+            long[] starts = table.numbers(NumberField.SPAN_START);
+            long[] traceStarts = table.numbers(NumberField.TRACE_START);
+            long[] durations = table.numbers(NumberField.TRACE_DURATION);
+            int[] firstSpan = table.traceSpanStart();
+            long hour = -1;
+            long[] bounds = {};
+            for (int t = 0; t < table.traceCount(); t++) {
+                for (int span = firstSpan[t]; span < firstSpan[t + 1]; span++) {
+                    long start = starts[span];
+                    if (start <= 0) {
+                        continue; // on no axis
+                    }
+                    if (hour(start) != hour) {
+                        hour = hour(start);
+                        bounds = hours.computeIfAbsent(hour, _ -> new long[] {start, start});
+                        if (hours.size() > MAX_HOURS) {
+                            return false;
+                        }
+                    }
+                    bounds[0] = Math.min(bounds[0], start);
+                    bounds[1] = Math.max(bounds[1], start);
+                    checkWithinTrace(start, traceStarts[t], traceStarts[t] + durations[t]);
+                }
+            }
+            return true;
+        }
+
+        private void checkWithinTrace(long start, long traceStart, long traceEnd) {
+            if (Long.compareUnsigned(traceStart, start) > 0) {
+                irregularFrom = Math.min(irregularFrom, start);
+                irregularTo = Math.max(irregularTo, traceStart < 0 ? Long.MAX_VALUE : traceStart);
+            }
+            if (Long.compareUnsigned(traceEnd, start) < 0) {
+                irregularFrom = Math.min(irregularFrom, traceEnd);
+                irregularTo = Math.max(irregularTo, start);
+            }
+        }
+
+        void write(PageOutput out) {
+            out.writeVarint(hours.size());
+            for (long[] bounds : hours.values()) {
+                out.writeLong(bounds[0]);
+                out.writeLong(bounds[1]);
+            }
+            out.writeLong(irregularFrom);
+            out.writeLong(irregularTo);
+        }
+    }
+}

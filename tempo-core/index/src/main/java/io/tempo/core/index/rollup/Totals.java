@@ -1,0 +1,60 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+
+import java.io.IOException;
+
+/**
+ * Count, sum, minimum and maximum of some durations. The sum is that of the seconds as doubles,
+ * with what rounding lost, since that is what a scan adds up. For one thread.
+ */
+final class Totals {
+
+    static final double NANOS_PER_SECOND = 1e9;
+
+    long spans;
+    double sum;
+    double lost;
+    long minNanos = Long.MAX_VALUE;
+    long maxNanos = Long.MIN_VALUE;
+
+    void add(long nanos) {
+        spans++;
+        addToSum((double) nanos / NANOS_PER_SECOND);
+        minNanos = Math.min(minNanos, nanos);
+        maxNanos = Math.max(maxNanos, nanos);
+    }
+
+    void add(Totals other) {
+        spans += other.spans;
+        addToSum(other.sum);
+        lost += other.lost;
+        minNanos = Math.min(minNanos, other.minNanos);
+        maxNanos = Math.max(maxNanos, other.maxNanos);
+    }
+
+    private void addToSum(double value) {
+        double next = sum + value;
+        lost += Math.abs(sum) >= Math.abs(value) ? sum - next + value : value - next + sum;
+        sum = next;
+    }
+
+    void write(PageOutput out) {
+        out.writeVarint(spans);
+        out.writeDouble(sum);
+        out.writeDouble(lost);
+        out.writeVarint(minNanos);
+        out.writeVarint(maxNanos - minNanos);
+    }
+
+    static Totals read(PageInput in) throws IOException {
+        Totals totals = new Totals();
+        totals.spans = in.readVarint();
+        totals.sum = in.readDouble();
+        totals.lost = in.readDouble();
+        totals.minNanos = in.readVarint();
+        totals.maxNanos = totals.minNanos + in.readVarint();
+        return totals;
+    }
+}

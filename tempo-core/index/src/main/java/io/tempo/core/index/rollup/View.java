@@ -1,0 +1,91 @@
+package io.tempo.core.index.rollup;
+
+import static io.tempo.core.index.rollup.Dimension.KIND;
+import static io.tempo.core.index.rollup.Dimension.NAME;
+import static io.tempo.core.index.rollup.Dimension.ROOT;
+import static io.tempo.core.index.rollup.Dimension.SERVICE;
+import static io.tempo.core.index.rollup.Dimension.STATUS;
+
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.Intrinsic;
+import io.tempo.core.traceql.SpanKind;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Which spans are counted, by what they are grouped, and which duration is measured. A query uses
+ * the first view whose conditions it has and that has all its other fields. The views are part of
+ * the stored format.
+ */
+// The lists are unmodifiable, and so are the records in them.
+@SuppressWarnings("ImmutableEnumChecker")
+enum View {
+    /** One span of each trace, for the heat map of a search. */
+    TRACES(
+            Intrinsic.TRACE_DURATION,
+            List.of(SERVICE, STATUS, Dimension.of(Dimension.Type.IN_TRACE, "status = error")),
+            "nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = \"\""
+                    + " && trace:rootService = \"\")"),
+
+    /** Calls between services, for the service map. */
+    CALLS(
+            Intrinsic.DURATION,
+            List.of(
+                    SERVICE,
+                    STATUS,
+                    Dimension.of(Dimension.Type.TEXT, "parent.resource.service.name")),
+            "parent.resource.service.name != resource.service.name"),
+
+    /** Calls to databases and other servers that send no spans, for the service map. */
+    EXTERNAL_CALLS(
+            Intrinsic.DURATION,
+            List.of(
+                    SERVICE,
+                    STATUS,
+                    Dimension.of(Dimension.Type.TEXT, "span.db.system.name"),
+                    Dimension.of(Dimension.Type.TEXT, "span.db.system"),
+                    Dimension.of(Dimension.Type.TEXT, "span.db.namespace"),
+                    Dimension.of(Dimension.Type.TEXT, "span.server.address")),
+            "kind = client",
+            "span:childCount = 0"),
+
+    /**
+     * All spans, in three tiers, so that queries about roots or requests read only those. Only this
+     * view has exemplars and totals.
+     */
+    OPERATIONS(Intrinsic.DURATION, List.of(SERVICE, STATUS, KIND, ROOT, NAME));
+
+    static final int ROOTS = 0;
+    static final int REQUESTS = 1;
+    static final int INNER = 2;
+
+    final Intrinsic measure;
+
+    /** {@link Dimension#NAME} is the last: it is left out of a block with too many names. */
+    final List<Dimension> dimensions;
+
+    final List<FieldExpression> conditions;
+
+    View(Intrinsic measure, List<Dimension> dimensions, String... conditions) {
+        this.measure = measure;
+        this.dimensions = dimensions;
+        this.conditions = Stream.of(conditions).map(Dimension::condition).toList();
+    }
+
+    /** The number of sets of groups that are stored apart. */
+    int tiers() {
+        return this == OPERATIONS ? 3 : 1;
+    }
+
+    /** The tier of the group with these values of the dimensions. */
+    int tier(List<Object> values) {
+        if (this != OPERATIONS || (Long) values.get(dimensions.indexOf(ROOT)) == 1) {
+            return ROOTS;
+        }
+        long kind = (Long) values.get(dimensions.indexOf(KIND));
+        return kind == SpanKind.SERVER.code() || kind == SpanKind.CONSUMER.code()
+                ? REQUESTS
+                : INNER;
+    }
+}

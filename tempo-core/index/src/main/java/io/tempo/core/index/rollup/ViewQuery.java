@@ -1,0 +1,227 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.FieldExpression.Attribute;
+import io.tempo.core.traceql.FieldExpression.BinaryOperation;
+import io.tempo.core.traceql.FieldExpression.Exists;
+import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.FieldExpression.IntrinsicField;
+import io.tempo.core.traceql.FieldExpression.Literal;
+import io.tempo.core.traceql.FieldExpression.NotExists;
+import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.MetricsFunction;
+import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.Position;
+import io.tempo.core.traceql.Scope;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
+import io.tempo.core.traceql.SpansetOperator;
+import io.tempo.core.traceql.Stage;
+import io.tempo.core.traceql.Static;
+import io.tempo.core.traceql.UnaryOperator;
+import io.tempo.core.traceql.engine.QueryPlan;
+import io.tempo.core.traceql.metrics.Aggregation;
+import io.tempo.core.traceql.metrics.ExemplarSlots;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One function of a query, translated to the groups of a view. Immutable.
+ *
+ * @param dimensions how many of the view's it needs
+ * @param filter selects rows of {@link Groups#table()}
+ * @param by fields of these rows
+ * @param precision that it needs of counts; empty if it needs {@link Totals} instead
+ */
+record ViewQuery(
+        View view,
+        int dimensions,
+        QueryPlan filter,
+        List<Field> by,
+        Optional<Precision> precision,
+        ExemplarSlots exemplars) {
+
+    /** Empty if no view has all that the function needs. */
+    static Optional<ViewQuery> of(Aggregation aggregation) {
+        for (View view : View.values()) {
+            Optional<ViewQuery> query = new Translation(view).of(aggregation);
+            if (query.isPresent()) {
+                return query;
+            }
+        }
+        return Optional.empty();
+    }
+
+    boolean hasExemplars() {
+        return exemplars.count() > 0;
+    }
+
+    private static Optional<Precision> precision(MetricsFunction.OverTime function) {
+        return switch (function.function()) {
+            case RATE, COUNT_OVER_TIME -> Optional.of(Precision.NONE);
+            case HISTOGRAM_OVER_TIME -> Optional.of(Precision.POWERS_OF_TWO);
+            case QUANTILE_OVER_TIME -> Optional.of(Precision.SKETCH);
+            case MIN_OVER_TIME, MAX_OVER_TIME, SUM_OVER_TIME, AVG_OVER_TIME -> Optional.empty();
+        };
+    }
+
+    /** Replaces dimensions by the columns of a view's groups, and notes if anything is left. */
+    private static final class Translation {
+        private final View view;
+        private final List<FieldExpression> conditions = new ArrayList<>();
+        private final List<String> required;
+        private final List<String> unmet;
+        private boolean covered = true;
+        private int dimensions;
+
+        Translation(View view) {
+            this.view = view;
+            this.required = view.conditions.stream().map(FieldExpression::text).toList();
+            this.unmet = new ArrayList<>(required);
+        }
+
+        Optional<ViewQuery> of(Aggregation aggregation) {
+            MetricsFunction.OverTime function = aggregation.function();
+            Optional<Precision> precision = precision(function);
+            ExemplarSlots exemplars = aggregation.exemplars();
+            boolean wantsExemplars = exemplars.count() > 0;
+            if ((wantsExemplars && !exemplars.isAligned())
+                    || ((wantsExemplars || precision.isEmpty()) && view != View.OPERATIONS)
+                    || !function.argument().map(this::isMeasure).orElse(true)) {
+                return Optional.empty();
+            }
+            addStages(aggregation.pipeline().stages());
+            List<Field> by = function.by().stream().map(this::field).toList();
+            return covered && unmet.isEmpty()
+                    ? Optional.of(
+                            new ViewQuery(
+                                    view,
+                                    dimensions,
+                                    Filters.plan(conditions),
+                                    by,
+                                    precision,
+                                    exemplars))
+                    : Optional.empty();
+        }
+
+        private boolean isMeasure(Field field) {
+            return field instanceof IntrinsicField named && named.intrinsic() == view.measure;
+        }
+
+        private void addStages(List<Stage> stages) {
+            int next = 0;
+            // ({ a } && { b }) | { b }: the spans b of the traces that have a span a.
+            if (stages.size() > 1
+                    && stages.getFirst() instanceof SpansetOperation both
+                    && both.operator() == SpansetOperator.AND
+                    && both.left() instanceof SpansetFilter anywhere
+                    && both.right().text().equals(stages.get(1).text())) {
+                Optional<FieldExpression> inTrace =
+                        stored(Dimension.Type.IN_TRACE, anywhere.expression());
+                covered &= inTrace.isPresent();
+                inTrace.ifPresent(conditions::add);
+                next++;
+            }
+            for (Stage stage : stages.subList(next, stages.size())) {
+                if (stage instanceof SpansetFilter filter) {
+                    addConjunction(filter.expression());
+                } else {
+                    covered = false;
+                }
+            }
+        }
+
+        private void addConjunction(FieldExpression conjunction) {
+            Deque<FieldExpression> open = new ArrayDeque<>(List.of(conjunction));
+            while (covered && !open.isEmpty()) {
+                FieldExpression next = open.pop();
+                if (next instanceof BinaryOperation both && both.operator() == Operator.AND) {
+                    open.push(both.right());
+                    open.push(both.left());
+                } else if (required.contains(next.text())) {
+                    unmet.remove(next.text());
+                } else {
+                    conditions.add(condition(next));
+                }
+            }
+        }
+
+        /** Only expressions that are a boolean on every span, so that none can fail. */
+        private FieldExpression condition(FieldExpression expression) {
+            return switch (expression) {
+                case Literal literal when literal.value() instanceof Static.BooleanValue -> literal;
+                case Exists(Field field, Position at) -> new Exists(field(field), at);
+                case NotExists(Field field, Position at) -> new NotExists(field(field), at);
+                case UnaryOperation not when not.operator() == UnaryOperator.NOT ->
+                        new UnaryOperation(not.operator(), condition(not.operand()), not.at());
+                case BinaryOperation logical when logical.operator().isLogical() ->
+                        new BinaryOperation(
+                                logical.operator(),
+                                condition(logical.left()),
+                                condition(logical.right()),
+                                logical.at());
+                case BinaryOperation comparison when !comparison.operator().isArithmetic() ->
+                        stored(Dimension.Type.CONDITION, comparison)
+                                .orElseGet(() -> comparison(comparison));
+                default -> uncovered(expression);
+            };
+        }
+
+        private FieldExpression comparison(BinaryOperation comparison) {
+            return new BinaryOperation(
+                    comparison.operator(),
+                    operand(comparison.left()),
+                    operand(comparison.right()),
+                    comparison.at());
+        }
+
+        private FieldExpression operand(FieldExpression operand) {
+            return switch (operand) {
+                case Literal literal -> literal;
+                case Field field -> field(field);
+                default -> uncovered(operand);
+            };
+        }
+
+        private Field field(Field field) {
+            Optional<Dimension> dimension =
+                    use(Dimension.Type.TEXT, field).or(() -> use(Dimension.Type.CODE, field));
+            if (dimension.isEmpty()) {
+                return uncovered(field);
+            }
+            return field instanceof Attribute ? column(dimension.get(), field.at()) : field;
+        }
+
+        /** The test of a condition whose outcome is stored with the groups. */
+        private Optional<FieldExpression> stored(Dimension.Type type, FieldExpression condition) {
+            Position at = condition.at();
+            Literal yes = new Literal(Static.TRUE, at);
+            return use(type, condition)
+                    .map(found -> new BinaryOperation(Operator.EQUAL, column(found, at), yes, at));
+        }
+
+        private Optional<Dimension> use(Dimension.Type type, FieldExpression expression) {
+            for (int d = 0; d < view.dimensions.size(); d++) {
+                Dimension dimension = view.dimensions.get(d);
+                if (dimension.type() == type && dimension.text().equals(expression.text())) {
+                    dimensions = Math.max(dimensions, d + 1);
+                    return Optional.of(dimension);
+                }
+            }
+            return Optional.empty();
+        }
+
+        private static Attribute column(Dimension dimension, Position at) {
+            return new Attribute(Scope.SPAN, false, dimension.key(), at);
+        }
+
+        private <T> T uncovered(T expression) {
+            covered = false;
+            return expression;
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.tempo.core.index.rollup;
+
+import static io.tempo.core.index.rollup.RolledUpBlocks.HOUR;
+import static io.tempo.core.index.rollup.RolledUpBlocks.MIDNIGHT;
+import static io.tempo.core.index.rollup.RolledUpBlocks.ONE_PER_TRACE;
+import static io.tempo.core.index.rollup.RolledUpBlocks.SECOND;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.testing.TestSpans;
+import io.tempo.core.traceql.metrics.TimeAxis;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+
+/** Which queries rollups answer, and what they leave out. */
+class RollupTest {
+
+    private static final long MEMORY = 64 << 20;
+    private static final long ONE_ROW_GROUP = 100 << 20;
+    private static final long DAY = 24 * HOUR;
+    private static final String ROOTS = "{nestedSetParent<0 && true";
+    private static final String REQUESTS =
+            "{ (kind = server || kind = consumer || nestedSetParent < 0) }";
+    private static final String SAMPLED = " with(sample=true)";
+
+    private final RolledUpBlocks blocks = new RolledUpBlocks();
+
+    /** Traces of a server and a client span, evenly over two hours from midnight. */
+    private static TestSpans traces(int count, IntFunction<String> name) {
+        TestSpans spans = new TestSpans();
+        int scope = spans.scope("", "", Map.of());
+        int web = spans.service("web");
+        int cart = spans.service("cart");
+        for (int t = 1; t <= count; t++) {
+            long start = MIDNIGHT + 2 * HOUR / count * t - SECOND / 7;
+            spans.use(web, scope);
+            spans.begin(t, 1, 0).name(name.apply(t)).kind(TestSpans.SERVER);
+            spans.time(start, 1000L * t).status(t % 9 == 0 ? 2 : 0, "").end();
+            spans.use(cart, scope);
+            spans.begin(t, 2, 1).name("SELECT").kind(TestSpans.CLIENT).time(start + 1, 500L * t);
+            spans.attribute("db.system", "redis").end();
+        }
+        return spans;
+    }
+
+    private IndexFile index(SpanColumns columns) throws IOException {
+        return blocks.add(columns, ONE_ROW_GROUP, MEMORY);
+    }
+
+    @Test
+    void answerTheFirstScreensOfTracesDrilldown() throws IOException {
+        IndexFile file = index(traces(500, _ -> "GET").columns());
+        String named = ROOTS + " && resource.service.name != nil} | ";
+        for (String query :
+                List.of(
+                        ROOTS + "} | rate()" + SAMPLED,
+                        ROOTS + " && status=error} | rate()" + SAMPLED,
+                        ROOTS + "} | histogram_over_time(duration)" + SAMPLED,
+                        named + "rate() by(resource.service.name)" + SAMPLED,
+                        named + "quantile_over_time(duration, 0.9) by(resource.service.name)",
+                        "{true && true} | avg_over_time(duration) by(name)")) {
+            for (long step : query.contains("avg") ? List.of(3600) : List.of(1350, 3600, 977)) {
+                TimeAxis axis = TimeAxis.range(MIDNIGHT - HOUR, MIDNIGHT + DAY, step * SECOND);
+                assertThat(blocks.compare(file, query, axis)).as(query).isOne();
+            }
+        }
+    }
+
+    @Test
+    void answerTheWebUiWithEdgesInsideCells() throws IOException {
+        IndexFile file = index(traces(500, _ -> "GET").columns());
+        TimeAxis axis = TimeAxis.instant(MIDNIGHT + 1234 * SECOND, MIDNIGHT + 5555 * SECOND);
+        String one = "{ " + ONE_PER_TRACE + " }";
+        for (String query :
+                List.of(
+                        "{ (" + ONE_PER_TRACE + ") } | histogram_over_time(trace:duration)",
+                        "({ status = error } && " + one + ") | " + one + " | count_over_time()",
+                        REQUESTS + " | count_over_time() by (name, status)",
+                        REQUESTS + " | quantile_over_time(duration, .5, .95, .99)",
+                        "{ parent.resource.service.name != resource.service.name }"
+                                + " | count_over_time() by (parent.resource.service.name, status)",
+                        "{ kind = client && span:childCount = 0 && span.db.system != nil }"
+                                + " | quantile_over_time(duration, .95) by (span.db.system)")) {
+            assertThat(blocks.compare(file, query, axis)).as(query).isOne();
+        }
+    }
+
+    @Test
+    void leaveOtherQueriesToScans() {
+        TimeAxis day = TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, HOUR);
+        for (String query :
+                List.of(
+                        "{ span.x = 1 } | rate()",
+                        "{ } | rate() by (span.x)",
+                        "{ } >> { } | rate()",
+                        "{ } | rate() with (sample=0.1)",
+                        "{ } | rate() with (extrapolate=true)",
+                        "{ } | compare({ status = error })",
+                        "({ } | rate()) / ({ duration > 1s } | rate())")) {
+            assertThat(RollupQuery.of(RolledUpBlocks.plan(query, day))).as(query).isEmpty();
+        }
+    }
+
+    @Test
+    void namesWithIdsAreLeftOutAndServicesStay() throws IOException {
+        IndexFile file = index(traces(3000, t -> "GET /orders/" + t).columns());
+        TimeAxis axis = TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, HOUR);
+
+        assertThat(blocks.compare(file, "{ } | rate() by (name)", axis)).isZero();
+        assertThat(blocks.compare(file, "{ } | rate() by (resource.service.name)", axis)).isOne();
+    }
+
+    @Test
+    void aSpanTenDaysBackNeedsNoScanOfTheTimeBetween() throws IOException {
+        TestSpans spans = traces(100, _ -> "GET");
+        spans.begin(7777, 1, 0).time(MIDNIGHT - 10 * DAY, 5).end();
+        IndexFile file = index(spans.columns());
+        TimeAxis between = TimeAxis.instant(MIDNIGHT - 5 * DAY + 17, MIDNIGHT + DAY);
+
+        assertThat(blocks.compare(file, "{ } | max_over_time(duration)", between)).isOne();
+    }
+
+    @Test
+    void withLittleMemoryOnlyCoarseCellsAreKept() throws IOException {
+        IndexFile file = blocks.add(traces(8000, _ -> "GET").columns(), ONE_ROW_GROUP, 1 << 18);
+        String query = "{ } | rate() with (exemplars=false)";
+
+        assertThat(
+                        blocks.compare(
+                                file,
+                                query,
+                                TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, 150 * SECOND)))
+                .isOne();
+        assertThat(
+                        blocks.compare(
+                                file, query, TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, 60 * SECOND)))
+                .isZero();
+    }
+}

@@ -1,0 +1,129 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.index.rollup.RollupQuery;
+import io.tempo.core.traceql.metrics.MetricsPlan;
+import io.tempo.core.traceql.metrics.PartialSeries;
+import io.tempo.core.traceql.metrics.SeriesLimitException;
+import io.tempo.querier.frontend.IndexedBlocks.Block;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+
+/** Answers metrics queries from the rollups of blocks, which then get no job. Thread-safe. */
+final class RollupAnswers {
+
+    private static final String TOO_COARSE = "the rollup lacks the resolution or a field";
+    private static final int KIB = 1024;
+
+    private final int totalKib;
+
+    /** For the pages that all queries have in memory. */
+    private final Semaphore memoryKib;
+
+    RollupAnswers(long memoryBytes) {
+        this.totalKib = Math.clamp(memoryBytes / KIB, 1, Integer.MAX_VALUE);
+        this.memoryKib = new Semaphore(totalKib, true);
+    }
+
+    /** Adds to {@code all} what rollups can answer exactly, and notes that in the selection. */
+    void add(MetricsPlan plan, BlockSelection selection, PartialSeries all)
+            throws InterruptedException {
+        Optional<RollupQuery> query = RollupQuery.of(plan);
+        if (query.isEmpty()) {
+            return;
+        }
+        List<IndexedBlocks> files = selection.indexed();
+        Sum sum = new Sum(all);
+        List<Optional<Boolean>> outcomes;
+        try {
+            outcomes = selection.read(files, file -> read(query.get(), file, sum));
+        } finally {
+            sum.close();
+        }
+        for (int f = 0; f < files.size(); f++) {
+            for (Block block : files.get(f).blocks()) {
+                if (sum.has(block)) {
+                    selection.answered(block.meta(), "rollup");
+                } else {
+                    selection.scanned(
+                            block.meta(),
+                            outcomes.get(f).isPresent() ? TOO_COARSE : BlockSelection.UNUSABLE);
+                }
+            }
+        }
+    }
+
+    private boolean read(RollupQuery query, IndexedBlocks file, Sum sum) throws IOException {
+        BitSet members = new BitSet();
+        file.blocks().forEach(block -> members.set(block.member()));
+        for (RollupQuery.Batch batch : query.plan(file.file(), members)) {
+            int kib = Math.clamp(batch.memoryBytes() / KIB, 1, totalKib);
+            memoryKib.acquireUninterruptibly(kib);
+            try {
+                if (sum.isOpen()) {
+                    sum.add(file, batch.read());
+                }
+            } catch (SeriesLimitException e) {
+                sum.fail(e);
+            } finally {
+                memoryKib.release(kib);
+            }
+        }
+        return true;
+    }
+
+    /**
+     * The series so far, and the blocks in them. Reads may fail midway or outlast the wait for
+     * them; a block is still counted exactly once, here or by a scan.
+     */
+    private static final class Sum {
+        private final PartialSeries all;
+        private final Set<Block> blocks = Collections.newSetFromMap(new IdentityHashMap<>());
+        private boolean open = true;
+        private RuntimeException failure;
+
+        Sum(PartialSeries all) {
+            this.all = all;
+        }
+
+        synchronized boolean isOpen() {
+            return open;
+        }
+
+        synchronized void add(IndexedBlocks file, RollupQuery.Answer answer) {
+            if (open) {
+                try {
+                    all.add(answer.series());
+                } catch (RuntimeException e) {
+                    fail(e);
+                }
+                file.blocks().stream()
+                        .filter(block -> answer.members().get(block.member()))
+                        .forEach(blocks::add);
+            }
+        }
+
+        synchronized void fail(RuntimeException cause) {
+            open = false;
+            failure = cause;
+        }
+
+        /** Takes nothing more; throws what has made the series unusable. */
+        synchronized void close() {
+            open = false;
+            if (failure != null) {
+                throw failure;
+            }
+        }
+
+        synchronized boolean has(Block block) {
+            return blocks.contains(block);
+        }
+    }
+}
