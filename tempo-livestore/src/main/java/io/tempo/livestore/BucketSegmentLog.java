@@ -17,8 +17,8 @@ import java.util.UUID;
  * A segment's share of the log in the bucket. It has the {@link SegmentRecord}s of a local log, and
  * finally a {@link #COMMIT}.
  *
- * <p>The live store's syncs do nothing here: {@link PeerLiveStore} waits for the log before it
- * acknowledges, and the log's order puts carried traces before the commit of their old segment.
+ * <p>The live store's syncs do nothing here: the instance waits for the log before it acknowledges,
+ * and the log's order puts carried traces before the commit of their old segment.
  */
 record BucketSegmentLog(BucketLog log, TenantId tenant, UUID storedBlock) implements SegmentLog {
 

@@ -359,6 +359,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                             () -> sharing.commit(tenant.id(), block.meta()));
             backend.list().add(tenant.id(), block.meta());
             Instant now = context.clock().instant();
+            sharing.published(tenant.id(), id, now);
             blocks.markFlushed(tenant.id(), id, now);
             tenant.blocks().copied(block, now);
             metrics.blocksFlushed.increment();

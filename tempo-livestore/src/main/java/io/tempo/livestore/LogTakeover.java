@@ -17,8 +17,11 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.peers.Handover;
 import io.tempo.core.storage.Concurrently;
+import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.livestore.bucketlog.LogRecord;
 import io.tempo.livestore.bucketlog.SealedLog;
 
@@ -40,6 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
@@ -52,31 +56,42 @@ import java.util.stream.Collectors;
  *       segment out of answers if it is still running.
  *   <li>The metas of these blocks and of committed ones are proposed as the result, {@code
  *       {"blocks": [meta, …], "lost": [key, …]}}. Only the first proposal counts.
- *   <li>The result's blocks are published, and the log is deleted.
+ *   <li>The result's blocks are published, and added to the log's {@link Handover}.
  * </ol>
  *
  * Every step can be repeated, also by several instances at once. They never write the same file, so
- * their versions and configurations may differ.
- *
- * @param memory is charged for segments while they are rebuilt, so that ingestion yields to them
- * @param scratch a directory for the downloads; deleted afterwards
- * @param parallelism requests to the store at a time
+ * their versions and configurations may differ. Downloads and uploaded blocks are kept from one
+ * attempt to the next. {@link Leftovers} deletes the log. For one thread.
  */
-record LogTakeover(
-        BlockStore store,
-        LiveStoreSettings settings,
-        TenantPolicy policy,
-        MemoryAccount memory,
-        Path scratch,
-        int parallelism) {
+final class LogTakeover {
     private static final Logger LOG = LoggerFactory.getLogger(LogTakeover.class);
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int SMALL_SEGMENT_BYTES = 1 << 20;
 
+    /** Downloads may take this fraction (1/n) of the live store's memory. */
+    private static final int DOWNLOAD_SHARE = 8;
+
+    private final BlockStore store;
+    private final BlockList list;
+    private final LiveStoreSettings settings;
+    private final TenantPolicy policy;
+    private final UUID incarnation;
+    private final Path scratch;
+    private final int parallelism;
+
+    /** The blocks that attempts have uploaded, by the segment that each replaces. */
+    private final Map<UUID, BlockMeta> uploaded = new ConcurrentHashMap<>();
+
+    // Of the current attempt.
+    private SealedLog log;
+    private MemoryAccount memory;
+    private boolean abandoned;
+    private final Set<String> lost = ConcurrentHashMap.newKeySet();
+
     /**
      * The outcome of a takeover.
      *
-     * @param lost keys of log objects that were damaged or absent
+     * @param lost keys of log objects that were damaged or absent, and names of lost blocks
      */
     record Result(List<BlockMeta> blocks, Set<String> lost) {
 
@@ -129,43 +144,118 @@ record LogTakeover(
         }
     }
 
-    /** Returns when the log's spans are in published blocks. */
-    Result run(UUID incarnation) throws IOException {
-        SealedLog log = SealedLog.seal(store.objects(), incarnation);
-        Optional<byte[]> decided = log.result();
-        Result result =
-                decided.isPresent() ? Result.decode(decided.get(), log.resultKey()) : recover(log);
-        Concurrently.forEach(result.blocks, parallelism, this::publish);
-        if (!result.lost.isEmpty()) {
-            LOG.error(
-                    "acknowledged spans are lost: these objects of the log are damaged or absent,"
-                            + " and are left in place: {}",
-                    result.lost);
-        }
-        log.delete(result.lost, parallelism);
-        return result;
+    /**
+     * A takeover that has not begun.
+     *
+     * @param scratch a directory for the downloads
+     * @param parallelism requests to the store at a time
+     */
+    LogTakeover(
+            LiveStore.Backend backend,
+            LiveStoreSettings settings,
+            TenantPolicy policy,
+            UUID incarnation,
+            Path scratch,
+            int parallelism) {
+        this.store = backend.store();
+        this.list = backend.list();
+        this.settings = settings;
+        this.policy = policy;
+        this.incarnation = incarnation;
+        this.scratch = scratch;
+        this.parallelism = parallelism;
     }
 
-    private Result recover(SealedLog log) throws IOException {
-        List<BlockMeta> blocks = Collections.synchronizedList(new ArrayList<>());
-        Index index = new Index();
-        List<String> lost;
-        Files.createDirectories(scratch);
+    /**
+     * Makes an attempt, and returns when the log's spans are in published blocks.
+     *
+     * @param account is charged for downloads and segments, so that ingestion yields to them
+     */
+    Result run(MemoryAccount account) throws IOException {
+        boolean isRetry = log != null;
+        log = SealedLog.seal(store.objects(), incarnation);
+        memory = account;
+        abandoned = isRetry && log.isAbandoned();
+        lost.clear();
         try {
-            lost = log.read(scratch, parallelism, index::add);
-            // Small segments mostly wait for the store; large ones need memory and processors.
-            Map<Boolean, List<UUID>> small =
-                    index.tenants.keySet().stream()
-                            .collect(Collectors.partitioningBy(index::isSmall));
-            Concurrently.Work<UUID> rebuild = id -> block(id, index).ifPresent(blocks::add);
-            Concurrently.forEach(small.get(false), largeSegmentsAtOnce(), rebuild);
-            Concurrently.forEach(small.get(true), parallelism, rebuild);
-        } finally {
-            FileTrees.delete(scratch);
+            Optional<Result> decided = decided();
+            Result result = decided.isPresent() ? decided.get() : recover();
+            lost.clear();
+            lost.addAll(result.lost);
+            publish(result.blocks);
+            return new Result(result.blocks, Set.copyOf(lost));
+        } catch (IOException e) {
+            throw new IOException(
+                    "%s. To give up the spans that cannot be recovered, create the empty object %s"
+                            .formatted(e.getMessage(), log.abandonKey()),
+                    e);
         }
-        // Files of a proposal that loses have no meta; the scheduler deletes them as orphans.
+    }
+
+    private Optional<Result> decided() throws IOException {
+        Optional<byte[]> content = log.result();
+        return content.isPresent()
+                ? Optional.of(Result.decode(content.get(), log.resultKey()))
+                : Optional.empty();
+    }
+
+    private Result recover() throws IOException {
+        Index index = download();
+        List<BlockMeta> blocks = Collections.synchronizedList(new ArrayList<>());
+        // Small segments mostly wait for the store; large ones need memory and processors.
+        Map<Boolean, List<UUID>> small =
+                index.tenants.keySet().stream().collect(Collectors.partitioningBy(index::isSmall));
+        Concurrently.Work<UUID> rebuild =
+                id -> {
+                    try {
+                        block(id, index).ifPresent(blocks::add);
+                    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+                        giveUp("segment " + id + " of tenant " + index.tenants.get(id), e);
+                    }
+                };
+        Concurrently.forEach(small.get(false), largeSegmentsAtOnce(), rebuild);
+        Concurrently.forEach(small.get(true), parallelism, rebuild);
         byte[] decided = log.propose(new Result(blocks, Set.copyOf(lost)).encode());
         return Result.decode(decided, log.resultKey());
+    }
+
+    private Index download() throws IOException {
+        Files.createDirectories(scratch);
+        Index index = new Index();
+        long each = Math.max(1, log.largestBytes());
+        int downloads = Math.clamp(memory.limit() / DOWNLOAD_SHARE / each, 1, parallelism);
+        memory.add(downloads * each);
+        try {
+            lost.addAll(log.read(scratch, abandoned, downloads, index::add));
+        } finally {
+            memory.add(-downloads * each);
+        }
+        return index;
+    }
+
+    /** Fails the attempt, unless an operator has abandoned the log. */
+    private void giveUp(String what, Throwable failure) throws IOException {
+        if (!abandoned) {
+            throw new IOException(what + ": " + failure.getMessage(), failure);
+        }
+        LOG.warn("giving up {}: {}", what, failure.getMessage());
+        lost.add(what);
+    }
+
+    /** Deletes the downloads, and the uploaded blocks if another proposal has won. */
+    void cleanUp() throws IOException {
+        FileTrees.delete(scratch);
+        Optional<Result> result = uploaded.isEmpty() ? Optional.empty() : decided();
+        if (result.isPresent()) {
+            Set<UUID> counted =
+                    result.get().blocks.stream()
+                            .map(BlockMeta::blockId)
+                            .collect(Collectors.toSet());
+            Concurrently.forEach(
+                    uploaded.values().stream().filter(b -> !counted.contains(b.blockId())).toList(),
+                    parallelism,
+                    block -> store.delete(new TenantId(block.tenantId()), block.blockId()));
+        }
     }
 
     /** At least one, even without room: answers are partial until the takeover ends. */
@@ -181,13 +271,19 @@ record LogTakeover(
         if (commit != null) {
             return Optional.of(BlockMetaJson.read(bytes(commit.read().body()), "commit of " + id));
         }
+        if (uploaded.containsKey(id)) {
+            return Optional.of(uploaded.get(id));
+        }
         if (isPublished(tenant, id)) {
             return Optional.empty(); // Its commit was in a lost object.
         }
         Segment segment = new Segment(UUID.randomUUID(), Instant.EPOCH, new SegmentLog.Sealed(id));
         try {
             replay(id, index, segment);
-            return segment.isEmpty() ? Optional.empty() : Optional.of(upload(tenant, segment, id));
+            if (!segment.isEmpty()) {
+                uploaded.put(id, upload(tenant, segment, id));
+            }
+            return Optional.ofNullable(uploaded.get(id));
         } finally {
             memory.add(-segment.accountedBytes);
         }
@@ -241,12 +337,37 @@ record LogTakeover(
         }
     }
 
-    /** Publishes a block, unless it was before: it may have been compacted or deleted since. */
+    private void publish(List<BlockMeta> blocks) throws IOException {
+        Optional<Handover> handover = Handover.read(store.objects(), incarnation);
+        Map<UUID, TenantId> published =
+                new LinkedHashMap<>(handover.map(Handover::blocks).orElse(Map.of()));
+        // A block that was published before may have been compacted or deleted since.
+        Concurrently.forEach(
+                blocks.stream().filter(meta -> !published.containsKey(meta.blockId())).toList(),
+                parallelism,
+                this::publish);
+        if (handover.isPresent()) {
+            blocks.forEach(meta -> published.put(meta.blockId(), new TenantId(meta.tenantId())));
+            new Handover(published, true).write(store.objects(), incarnation);
+        }
+    }
+
     private void publish(BlockMeta meta) throws IOException {
         TenantId tenant = new TenantId(meta.tenantId());
-        if (!isPublished(tenant, meta.blockId())
-                && store.has(tenant, meta.blockId(), BlockStore.DATA)) {
-            store.publish(meta);
+        UUID id = meta.blockId();
+        String name = "block " + id + " of tenant " + tenant;
+        TenantBlocks listed = list.blocks(tenant);
+        try {
+            if (listed.isReplaced(id) || listed.ids().contains(id) || isPublished(tenant, id)) {
+                return;
+            }
+            if (store.has(tenant, id, BlockStore.DATA)) {
+                store.publish(meta);
+            } else {
+                lost.add(name + ", whose files were deleted");
+            }
+        } catch (IOException e) {
+            giveUp(name, e);
         }
     }
 

@@ -13,8 +13,10 @@ import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.PeerStore;
 import io.tempo.core.recent.RecentPartitions;
+import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.livestore.bucketlog.BucketLog;
+import io.tempo.livestore.bucketlog.LogPacing;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,8 +26,10 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -39,7 +43,7 @@ import java.util.function.Predicate;
  */
 public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartitions, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerLiveStore.class);
-    private static final Duration RETRY = Duration.ofSeconds(1);
+    private static final int PARALLEL_REQUESTS = 32;
 
     /** Giving up early gains nothing: answers are then partial, as after a kill. */
     private static final Duration DRAIN_TIME = Duration.ofSeconds(60);
@@ -56,8 +60,13 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     private final Clock clock;
     private final MeterRegistry metrics;
     private final Counter takeovers;
+    private final Counter failedTakeovers;
     private final Counter lostObjects;
+    private final Leftovers leftovers;
     private final Set<UUID> hurried = new HashSet<>();
+
+    /** Takeovers that have begun. For the thread of takeovers. */
+    private final Map<UUID, LogTakeover> attempts = new HashMap<>();
 
     /** Null before the first incarnation. */
     private volatile Incarnation current;
@@ -67,7 +76,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
      *
      * @param scratch a directory that only this object uses; emptied at start
      * @param keptAfterCopy how long other instances may take to list a new block
-     * @param logInterval between two writes of the log in the bucket
+     * @param pacing of the log in the bucket
      * @param drainTime how long a shutdown waits for its blocks
      * @param parallelRequests of a takeover to the object store
      * @param timers false if a test calls the periodic tasks
@@ -76,18 +85,27 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
             PeersConfig.Log log,
             Path scratch,
             Duration keptAfterCopy,
-            Duration logInterval,
+            LogPacing pacing,
             Duration drainTime,
             int parallelRequests,
             boolean timers) {
 
         /** The options of a server. */
-        public Options(PeersConfig.Log log, Path scratch, Duration keptAfterCopy) {
-            this(log, scratch, keptAfterCopy, BucketLog.INTERVAL, DRAIN_TIME, 8, true);
+        public Options(
+                PeersConfig.Log log, Path scratch, Duration keptAfterCopy, Duration logInterval) {
+            this(
+                    log,
+                    scratch,
+                    keptAfterCopy,
+                    LogPacing.every(logInterval),
+                    DRAIN_TIME,
+                    PARALLEL_REQUESTS,
+                    true);
         }
     }
 
-    private record Incarnation(UUID id, LiveStore store, Optional<BucketLog> log) {}
+    private record Incarnation(
+            UUID id, LiveStore store, FlushedBlocks flushed, Optional<BucketLog> log) {}
 
     /** A store that takes spans after {@link #begin}. */
     public PeerLiveStore(
@@ -104,6 +122,8 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         this.clock = clock;
         this.metrics = metrics;
         this.takeovers = metrics.counter("tempo_peers_takeovers_total");
+        this.failedTakeovers = metrics.counter("tempo_peers_failed_takeovers_total");
+        this.leftovers = new Leftovers(backend.store().objects(), options.parallelRequests);
         this.lostObjects = metrics.counter("tempo_peers_log_lost_objects_total");
     }
 
@@ -128,17 +148,16 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                 inBucket
                         ? Optional.of(
                                 new BucketLog(
-                                        backend.store().objects(),
-                                        id,
-                                        options.logInterval,
-                                        metrics))
+                                        backend.store().objects(), id, options.pacing, metrics))
                         : Optional.empty();
+        FlushedBlocks flushed =
+                new FlushedBlocks(backend.store().objects(), id, options.keptAfterCopy);
         LiveStore store =
                 create(
                         inBucket ? settings.withWalPath(directory(id)) : settings,
                         inBucket
-                                ? new Sharing.LogInBucket(options.keptAfterCopy, log.get())
-                                : new Sharing.LocalLog(options.keptAfterCopy),
+                                ? new Sharing.LogInBucket(options.keptAfterCopy, flushed, log.get())
+                                : new Sharing.LocalLog(options.keptAfterCopy, flushed),
                         metrics);
         try {
             store.start();
@@ -148,7 +167,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         }
         // Releases old local blocks before the first query.
         store.sweep();
-        current = new Incarnation(id, store, log);
+        current = new Incarnation(id, store, flushed, log);
     }
 
     private LiveStore create(LiveStoreSettings where, Sharing sharing, MeterRegistry registry) {
@@ -192,29 +211,47 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         FileTrees.delete(directory(fenced.id));
     }
 
+    /** Stores spans, which are durable only after {@link #syncLog}. */
     @Override
     public PushResult push(TenantId tenant, SpanBatch batch) throws IngestBackpressureException {
-        Incarnation now = current;
-        if (now.log.isEmpty()) {
-            return now.store.push(tenant, batch);
-        }
-        try {
-            now.log.get().awaitRoom();
-        } catch (IOException e) {
-            throw refusal(e);
-        }
-        PushResult result = now.store.push(tenant, batch);
-        try {
-            now.log.get().sync();
-        } catch (IOException e) {
-            throw refusal(e).asUncertain();
-        }
-        return result;
+        return current.store.push(tenant, batch);
     }
 
-    private static IngestBackpressureException refusal(IOException cause) {
-        return new IngestBackpressureException(
-                "the log in the bucket cannot be written: " + cause.getMessage(), RETRY);
+    private Optional<BucketLog> log() {
+        return Optional.ofNullable(current).flatMap(Incarnation::log);
+    }
+
+    private void withLog(Concurrently.Work<BucketLog> action) throws IOException {
+        Optional<BucketLog> log = log();
+        if (log.isPresent()) {
+            action.run(log.get());
+        }
+    }
+
+    @Override
+    public void awaitLogRoom() throws IOException {
+        withLog(BucketLog::awaitRoom);
+    }
+
+    @Override
+    public void syncLog() throws IOException {
+        withLog(BucketLog::sync);
+    }
+
+    @Override
+    public void proveLog() throws IOException {
+        withLog(BucketLog::prove);
+    }
+
+    @Override
+    public Optional<String> logProblem() {
+        return log().flatMap(BucketLog::stallReason)
+                .map(reason -> "the log in the bucket cannot be written: " + reason);
+    }
+
+    @Override
+    public void setMixedVersions(boolean mixed) {
+        log().ifPresent(log -> log.setCompressed(!mixed));
     }
 
     @Override
@@ -226,7 +263,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         }
         // A takeover may rebuild traces in their old segment that were since carried to a new one.
         List<String> doubts =
-                now.log.filter(BucketLog::isStalled).isPresent()
+                now.log.flatMap(BucketLog::stallReason).isPresent()
                         ? List.of("an instance cannot write its log, and may have been taken over")
                         : List.of();
         Predicate<UUID> leftOut = stored.or(removed(now.store, tenant)::contains);
@@ -261,13 +298,10 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
 
     @Override
     public void checkFence() throws IOException {
-        Optional<BucketLog> log = current.log;
         try {
-            if (log.isPresent()) {
-                log.get().probe();
-            }
+            withLog(BucketLog::probe);
         } catch (IOException e) {
-            if (!log.get().isFenced()) {
+            if (!isFenced()) {
                 throw e;
             }
         }
@@ -277,12 +311,13 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     public void trimLog() throws IOException {
         Incarnation now = current;
         if (now != null && now.log.isPresent() && !now.log.get().isFenced()) {
-            releaseStored(now.store, now.log.get());
+            releaseStored(now, now.log.get());
             now.log.get().trim();
         }
     }
 
-    private synchronized void releaseStored(LiveStore store, BucketLog log) {
+    private synchronized void releaseStored(Incarnation now, BucketLog log) throws IOException {
+        LiveStore store = now.store;
         List<UUID> stored = new ArrayList<>();
         // Segments first: one that begins in between must not be taken for a stored one.
         for (BucketLog.Hold hold : log.holds()) {
@@ -293,6 +328,8 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                 store.cutHead(hold.tenant());
             }
         }
+        // A takeover knows these blocks either from the log or from the handover.
+        now.flushed.save();
         log.release(stored);
     }
 
@@ -311,31 +348,76 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         return () -> deleted.getAsBoolean() || now.log.get().isFenced();
     }
 
+    /** Deletes all spans in {@code @peers/log/} that no running or missing instance needs. */
+    public void purgeLeftovers() throws IOException {
+        withLog(BucketLog::deleteStrays);
+        leftovers.purge();
+    }
+
+    @Override
+    public void deleteLeftovers(Set<UUID> members) throws IOException {
+        withLog(BucketLog::deleteStrays);
+        leftovers.delete(members, clock.instant());
+    }
+
     @Override
     public void takeOver(UUID incarnation) throws IOException {
-        LogTakeover.Result result =
-                new LogTakeover(
-                                backend.store(),
-                                settings,
-                                policy,
-                                current.store.memory(),
-                                directory(UUID.randomUUID()),
-                                options.parallelRequests)
-                        .run(incarnation);
+        LogTakeover.Result result;
+        try {
+            result =
+                    attempts.computeIfAbsent(incarnation, this::newTakeover)
+                            .run(current.store.memory());
+        } catch (IOException | RuntimeException | Error e) {
+            failedTakeovers.increment();
+            throw e;
+        }
         takeovers.increment();
         lostObjects.increment(result.lost().size());
+        if (!result.lost().isEmpty()) {
+            LOG.error(
+                    "acknowledged spans of log {} are lost; damaged objects stay for an hour: {}",
+                    incarnation,
+                    result.lost());
+        }
         LOG.info("log {} is recovered into {} blocks", incarnation, result.blocks().size());
+    }
+
+    private LogTakeover newTakeover(UUID incarnation) {
+        return new LogTakeover(
+                backend,
+                settings,
+                policy,
+                incarnation,
+                directory(UUID.randomUUID()),
+                options.parallelRequests);
+    }
+
+    @Override
+    public void retainTakeovers(Set<UUID> members) {
+        for (UUID incarnation : List.copyOf(attempts.keySet())) {
+            try {
+                if (!members.contains(incarnation)) {
+                    attempts.remove(incarnation).cleanUp();
+                }
+            } catch (IOException e) {
+                // The scheduler deletes blocks without a meta, and a restart the downloads.
+                LOG.warn("cannot clean up after log {}: {}", incarnation, e.getMessage());
+            }
+        }
     }
 
     @Override
     public boolean drain() throws IOException {
         Incarnation now = current;
-        boolean stored = now.store.stop(options.drainTime);
-        if (!stored || now.log.isEmpty()) {
-            return stored;
+        if (!now.store.stop(options.drainTime)) {
+            return false;
         }
-        releaseStored(now.store, now.log.get());
-        return now.log.get().deleteIfReleased();
+        now.flushed.saveComplete();
+        if (now.log.isEmpty()) {
+            return true;
+        }
+        releaseStored(now, now.log.get());
+        return now.log.get().deleteIfReleased(new LogTakeover.Result(List.of(), Set.of()).encode());
     }
 
     /** Stops at once; spans that are in no stored block remain in the log. */

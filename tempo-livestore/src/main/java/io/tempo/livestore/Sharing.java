@@ -8,6 +8,7 @@ import io.tempo.livestore.bucketlog.BucketLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.UUID;
 
 /** Whether other instances query a live store, and where its log is. */
 sealed interface Sharing {
@@ -30,6 +31,9 @@ sealed interface Sharing {
     /** Called when a block's files are copied; its meta is published only if this returns. */
     default void commit(TenantId tenant, BlockMeta meta) throws IOException {}
 
+    /** Called when a block is published, before its segment counts as stored. */
+    default void published(TenantId tenant, UUID block, Instant now) {}
+
     /** A single process. */
     record Alone() implements Sharing {
         @Override
@@ -51,6 +55,13 @@ sealed interface Sharing {
         /** A block stays at least this long after its copy, until all instances have listed it. */
         Duration keptAfterCopy();
 
+        FlushedBlocks flushed();
+
+        @Override
+        default void published(TenantId tenant, UUID block, Instant now) {
+            flushed().add(tenant, block, now);
+        }
+
         /** Others may not know a block that was copied later; it has only later spans. */
         @Override
         default boolean purges(LocalBlock block, Instant storedAt) {
@@ -67,10 +78,11 @@ sealed interface Sharing {
     }
 
     /** {@code peers.log: local}. */
-    record LocalLog(Duration keptAfterCopy) implements AmongPeers {}
+    record LocalLog(Duration keptAfterCopy, FlushedBlocks flushed) implements AmongPeers {}
 
     /** {@code peers.log: bucket}. */
-    record LogInBucket(Duration keptAfterCopy, BucketLog log) implements AmongPeers {
+    record LogInBucket(Duration keptAfterCopy, FlushedBlocks flushed, BucketLog log)
+            implements AmongPeers {
         @Override
         public SegmentLog.Source logs(TenantId tenant, SegmentLog.Source local) {
             return new BucketSegmentLog.Heads(log, tenant);

@@ -14,7 +14,6 @@ import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.testing.FaultyObjectStore;
-import io.tempo.livestore.SimulatedPeers.Answer;
 import io.tempo.livestore.SimulatedPeers.Instance;
 import io.tempo.livestore.bucketlog.BucketLog;
 
@@ -51,13 +50,6 @@ class PeerLiveStoreTest {
         peers.close();
     }
 
-    private void assertWhole(Instance instance) throws IOException {
-        Answer answer = instance.query();
-        assertThat(answer.missing()).isEmpty();
-        assertThat(answer.spans()).isNotEmpty();
-        peers.assertExact(answer.spans());
-    }
-
     private List<ObjectInfo> logObjects() {
         return peers.bucket.list("@peers/log/");
     }
@@ -69,7 +61,7 @@ class PeerLiveStoreTest {
 
         int traces = 0;
         for (Instance instance : all) {
-            assertWhole(instance);
+            peers.assertWhole(instance);
             int own = liveTraces(instance);
             assertThat(own).isPositive();
             traces += own;
@@ -108,12 +100,12 @@ class PeerLiveStoreTest {
         Instance other = peers.start(BUCKET);
         peers.start(BUCKET);
         other.send(peers.request(TRACES));
-        lost.kill();
+        lost.loseHost();
 
         assertThat(other.send(peers.request(TRACES))).isTrue();
         assertThat(other.query().missing()).singleElement().asString().contains(lost.disk);
         peers.pass(Duration.ofSeconds(60));
-        assertWhole(other);
+        peers.assertWhole(other);
         peers.assertExact(peers.stored());
     }
 
@@ -131,8 +123,8 @@ class PeerLiveStoreTest {
         peers.pass(SimulatedPeers.TICK);
         assertThat(paused.peer.self().orElseThrow().id()).isNotEqualTo(before);
         assertThat(paused.send(peers.request(TRACES))).isTrue();
-        assertWhole(paused);
-        assertWhole(other);
+        peers.assertWhole(paused);
+        peers.assertWhole(other);
     }
 
     @Test
@@ -143,7 +135,7 @@ class PeerLiveStoreTest {
 
         Instance next = peers.start(BUCKET, "empty", first.address);
         peers.pass(SimulatedPeers.TICK);
-        assertWhole(next);
+        peers.assertWhole(next);
     }
 
     @Test
@@ -184,7 +176,7 @@ class PeerLiveStoreTest {
         assertThat(clone.step(clone.peer::takeOverMissing)).isTrue();
 
         assertThat(clone.peer.roster().members()).hasSize(2).isEqualTo(members);
-        assertWhole(clone);
+        peers.assertWhole(clone);
     }
 
     @Test
@@ -228,7 +220,7 @@ class PeerLiveStoreTest {
         all.forEach(instance -> instance.storeDown = false);
         peers.pass(Duration.ofMinutes(3));
         assertThat(all.getFirst().peer.roster().members()).isEqualTo(before);
-        assertWhole(all.getFirst());
+        peers.assertWhole(all.getFirst());
     }
 
     @Test
@@ -256,7 +248,7 @@ class PeerLiveStoreTest {
             instance.kill();
             instance = peers.start(log, instance.disk, instance.address);
             peers.pass(SimulatedPeers.TICK);
-            assertWhole(instance);
+            peers.assertWhole(instance);
         }
     }
 
@@ -274,10 +266,13 @@ class PeerLiveStoreTest {
 
         Instance next = peers.start(BUCKET, "empty", first.address);
         peers.pass(SimulatedPeers.TICK);
-        assertWhole(next);
+        peers.assertWhole(next);
         assertThat(peers.bucket.get(damaged)).isEqualTo(content);
         byte[] result = peers.bucket.get(damaged.replaceFirst("[0-9]+$", "recovered.json"));
         assertThat(new String(result, StandardCharsets.UTF_8)).contains(damaged);
+
+        peers.pass(Duration.ofMinutes(90));
+        assertThat(logObjects()).noneMatch(object -> object.key().equals(damaged));
     }
 
     @Test
@@ -287,10 +282,10 @@ class PeerLiveStoreTest {
         peers.bucket.put("@peers/members/" + UUID.randomUUID() + ".json", new byte[] {'{'});
         peers.bucket.put("@peers/members/notes.txt", new byte[1]);
 
-        peers.pass(SimulatedPeers.TICK);
+        instance.step(instance.peer::heartbeat);
         assertThat(instance.query().missing()).singleElement().asString().contains("damaged");
         peers.pass(Duration.ofSeconds(60));
-        assertWhole(instance);
+        peers.assertWhole(instance);
     }
 
     @Test

@@ -18,15 +18,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.LongStream;
 
 /**
- * Seeded schedules of crashes, pauses, partitions and store failures, at any request to the bucket.
- * An answer that does not say it is partial has every acknowledged span once, and in the end the
- * blocks have. {@code -Dpeers.schedules=N} runs more.
+ * Seeded schedules of crashes, pauses, partitions and store failures, at any request to the bucket,
+ * with slow stores, and with other installations at the addresses of dead instances. An answer that
+ * does not say it is partial has every acknowledged span once, and in the end the blocks have.
+ * {@code -Dpeers.schedules=N} runs more.
  */
 class PeerSchedulesTest {
     private static final int SCHEDULES = Integer.getInteger("peers.schedules", 200);
@@ -53,6 +55,8 @@ class PeerSchedulesTest {
         private final Log log;
         private final List<Instance> slots = new ArrayList<>();
 
+        private final List<Instance> strangers = new ArrayList<>();
+        private final Set<Instance> slow = new HashSet<>();
         private boolean faulty = true;
         private Throwable failureInPause;
 
@@ -80,6 +84,9 @@ class PeerSchedulesTest {
             slots.forEach(instance -> assertThat(instance.leave()).as("leaves in order").isTrue());
             peers.assertExact(peers.stored());
             assertThat(Peer.hasMembers(peers.bucket)).isFalse();
+            for (Instance stranger : strangers) {
+                assertThat(stranger.store.liveStore().orElseThrow().tenants()).isEmpty();
+            }
         }
 
         private void heal() {
@@ -96,7 +103,7 @@ class PeerSchedulesTest {
         private void tick() {
             peers.advance();
             List<Runnable> events = new ArrayList<>();
-            for (Instance instance : peers.running()) {
+            for (Instance instance : slots.stream().filter(Instance::isRunnable).toList()) {
                 instance.periodic().forEach(step -> events.add(() -> instance.step(step)));
                 events.add(() -> query(instance));
                 if (random.nextInt(3) == 0) {
@@ -147,6 +154,11 @@ class PeerSchedulesTest {
                 }
                 case 4 -> peers.partitions.clear();
                 case 5, 6, 7 -> restartIfDead(slot);
+                case 8 -> {
+                    if (random.nextInt(4) == 0) {
+                        slow.add(one);
+                    }
+                }
                 default -> {}
             }
         }
@@ -158,18 +170,27 @@ class PeerSchedulesTest {
             }
             String fresh = "new-" + peers.instances.size();
             boolean sameDisk = log == Log.LOCAL || random.nextBoolean();
+            boolean sameAddress = random.nextBoolean();
+            if (!sameAddress && random.nextBoolean()) {
+                strangers.add(peers.startStranger(old.address));
+            } else if (!sameAddress && random.nextBoolean()) {
+                old.loseHost();
+            }
             slots.set(
                     slot,
                     withFaults(
                             peers.start(
                                     log,
                                     sameDisk ? old.disk : fresh,
-                                    random.nextBoolean() ? old.address : fresh + ":9095")));
+                                    sameAddress ? old.address : fresh + ":9095")));
         }
 
         private Instance withFaults(Instance instance) {
             instance.atRequest =
                     key -> {
+                        if (faulty && slow.contains(instance)) {
+                            peers.advance(Duration.ofMillis(100));
+                        }
                         // Heartbeats and polls make most requests, but the others matter more.
                         boolean routine = key.contains("members") || !key.matches(".*/.*/.*");
                         if (faulty && random.nextInt(routine ? 400 : 40) == 0) {

@@ -3,32 +3,39 @@ package io.tempo.livestore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.config.PeersConfig;
 import io.tempo.core.ingest.IngestBackpressureException;
-import io.tempo.core.ingest.PushResult;
+import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.peers.LeaseWatch;
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.PeerBackend;
 import io.tempo.core.peers.PeerCalls;
 import io.tempo.core.peers.PeerTimes;
+import io.tempo.core.peers.PushOutcome;
 import io.tempo.core.peers.Roster;
 import io.tempo.core.peers.TraceRouter;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentView;
+import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.PollSettings;
+import io.tempo.core.storage.lease.SharedState;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.livestore.LiveStoreKit.SpanKey;
+import io.tempo.livestore.bucketlog.LogPacing;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -46,6 +53,9 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Instances with real live stores, logs and blocks over a simulated bucket, network and clock. Only
@@ -60,14 +70,23 @@ final class SimulatedPeers implements AutoCloseable {
     private static final Duration POLL = Duration.ofSeconds(20);
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
-    final MemoryObjectStore bucket = new MemoryObjectStore();
+    /** The key of the scheduler's lease. */
+    static final String LEASE = "backend-scheduler.json";
+
+    private final MutableClock bucketClock = new MutableClock(START);
+    final MemoryObjectStore bucket = new MemoryObjectStore(bucketClock);
     final List<Instance> instances = new ArrayList<>();
     final Set<SpanKey> acknowledged = new HashSet<>();
+
+    /** Spans whose owner stalled after it had taken them, so that another instance stood in. */
+    final Set<SpanKey> stalled = new HashSet<>();
+
     final Random random;
 
     /** Pairs of instances that cannot reach each other. */
     final Set<Set<Instance>> partitions = new HashSet<>();
 
+    private final Set<String> silentAddresses = new HashSet<>();
     private final Path folder;
     private final BlockStore reader = blockStore(new FaultyObjectStore(bucket));
     private final Map<UUID, Map<SpanKey, Integer>> blockContents = new HashMap<>();
@@ -116,7 +135,17 @@ final class SimulatedPeers implements AutoCloseable {
     }
 
     Instance start(PeersConfig.Log log, String disk, String address, String name) {
-        Instance instance = new Instance(log, disk, address);
+        return start(new Instance(bucket, log, disk, address), name);
+    }
+
+    /** Starts an instance of another installation, which has a bucket of its own. */
+    Instance startStranger(String address) {
+        String disk = "stranger-" + disks++;
+        return start(
+                new Instance(new MemoryObjectStore(), PeersConfig.Log.BUCKET, disk, address), disk);
+    }
+
+    private Instance start(Instance instance, String name) {
         instances.add(instance);
         instance.step(() -> instance.join(name));
         return instance;
@@ -133,8 +162,13 @@ final class SimulatedPeers implements AutoCloseable {
 
     /** Advances all clocks by a tick. */
     void advance() {
-        elapsed = elapsed.plus(TICK);
-        instances.forEach(instance -> instance.clock.advance(TICK));
+        advance(TICK);
+    }
+
+    void advance(Duration time) {
+        elapsed = elapsed.plus(time);
+        bucketClock.advance(time);
+        instances.forEach(instance -> instance.clock.advance(time));
     }
 
     /** Lets time pass, in which all running instances do their periodic work. */
@@ -152,6 +186,23 @@ final class SimulatedPeers implements AutoCloseable {
             request.writeBytes(Requests.trace(trace, ++spans, 1, START.plus(elapsed)));
         }
         return request.toByteArray();
+    }
+
+    /** Stores a request in a block, as a process without peers does when it stops. */
+    void storeAsSingleProcess(byte[] request, Path disk)
+            throws IOException, IngestBackpressureException {
+        try (LiveStore single =
+                new LiveStore(
+                        Instance.settings(disk),
+                        TenantPolicy.of(TenantPolicy.Limits.NONE, List.of()),
+                        new LiveStore.Backend(reader, new BlockList(bucketClock)),
+                        bucketClock,
+                        new SimpleMeterRegistry())) {
+            single.start();
+            single.push(TENANT, LiveStoreKit.batch(request));
+            assertThat(single.stop(LiveStoreKit.LONG)).isTrue();
+        }
+        acknowledged.addAll(LiveStoreKit.keys(request));
     }
 
     /** The spans of the live blocks in the bucket. */
@@ -178,10 +229,22 @@ final class SimulatedPeers implements AutoCloseable {
 
     /** Asserts that no span is there twice, and no acknowledged one is absent. */
     void assertExact(Map<SpanKey, Integer> found) {
-        assertThat(found.values().stream().filter(n -> n > 1)).as("duplicates").isEmpty();
+        assertThat(
+                        found.keySet().stream()
+                                .filter(s -> found.get(s) > (stalled.contains(s) ? 2 : 1)))
+                .as("duplicates")
+                .isEmpty();
         assertThat(acknowledged.stream().filter(span -> !found.containsKey(span)))
                 .as("acknowledged spans that are absent")
                 .isEmpty();
+    }
+
+    /** Asserts that an instance's answer is not partial, and exact. */
+    void assertWhole(Instance instance) throws IOException {
+        Answer answer = instance.query();
+        assertThat(answer.missing()).isEmpty();
+        assertThat(answer.spans()).isNotEmpty();
+        assertExact(answer.spans());
     }
 
     @Override
@@ -194,7 +257,9 @@ final class SimulatedPeers implements AutoCloseable {
         final PeersConfig.Log log;
         final String disk;
         final String address;
-        final FaultyObjectStore objects = new FaultyObjectStore(bucket);
+        final FaultyObjectStore objects;
+        final MeterRegistry metrics = new SimpleMeterRegistry();
+        final BlockList blocks;
         final PeerLiveStore store;
         final Peer peer;
 
@@ -206,13 +271,13 @@ final class SimulatedPeers implements AutoCloseable {
         boolean dead;
 
         private final MutableClock clock;
-        private final BlockList blocks;
         private final BlockListPoller poller;
         private final TraceRouter router;
         private Duration polled = Duration.ZERO;
         private boolean busy;
 
-        private Instance(PeersConfig.Log log, String disk, String address) {
+        private Instance(ObjectStore bucket, PeersConfig.Log log, String disk, String address) {
+            this.objects = new FaultyObjectStore(bucket);
             this.log = log;
             this.disk = disk;
             this.address = address;
@@ -221,7 +286,6 @@ final class SimulatedPeers implements AutoCloseable {
             long origin = random.nextLong();
             objects.failWhen((_, key) -> request(key));
             objects.loseAnswerWhen((_, key) -> request(key));
-            MeterRegistry metrics = new CompositeMeterRegistry();
             BlockStore backend = new BlockStore(objects, 1 << 20, 1 << 20, columns);
             blocks = new BlockList(clock);
             poller =
@@ -236,21 +300,24 @@ final class SimulatedPeers implements AutoCloseable {
                                     log,
                                     directory.resolve("scratch"),
                                     POLL.multipliedBy(3),
-                                    Duration.ZERO,
+                                    new LogPacing(Duration.ZERO, Duration.ZERO, Runnable::run),
                                     LiveStoreKit.LONG,
                                     1,
                                     false),
                             clock,
                             metrics);
+            LongSupplier nanoTime = () -> origin + elapsed.toNanos();
+            LeaseWatch lease =
+                    new LeaseWatch(new SharedState(objects, LEASE, disk, clock), _ -> false);
             peer =
                     new Peer(
-                            objects,
-                            poller::poll,
+                            new PeerBackend(objects, poller, lease, 1),
                             store,
+                            new RecentRequests(1 << 20, nanoTime, metrics),
                             this,
-                            new PeerTimes(TIMEOUT, () -> origin + elapsed.toNanos()),
+                            new PeerTimes(TIMEOUT, nanoTime),
                             () -> new UUID(random.nextLong(), random.nextLong()));
-            router = new TraceRouter(peer, this, metrics);
+            router = new TraceRouter(peer, this, Runnable::run, metrics);
         }
 
         private static PollSettings pollSettings() {
@@ -355,11 +422,28 @@ final class SimulatedPeers implements AutoCloseable {
             store.close();
         }
 
+        /** The host is gone too, so that calls get no answer instead of a refusal. */
+        void loseHost() {
+            kill();
+            silentAddresses.add(address);
+        }
+
         /** SIGTERM; returns whether it left in order. */
         boolean leave() {
             boolean left = step(peer::leave);
             kill();
             return left;
+        }
+
+        /** Sends a request of another tenant, which queries here do not ask for. */
+        void send(TenantId tenant, byte[] request) {
+            assertThat(step(() -> router.push(tenant, LiveStoreKit.batch(request)))).isTrue();
+        }
+
+        /** Turns all recent spans into stored blocks. */
+        void flush() {
+            store.liveStore().orElseThrow().flush();
+            step(this::awaitIdle);
         }
 
         /** Sends a request to this instance; returns whether it was acknowledged. */
@@ -406,7 +490,11 @@ final class SimulatedPeers implements AutoCloseable {
             return answer;
         }
 
+        /** What listens at a member's address; of several hosts with one address, the own. */
         private Optional<Instance> at(Member member) {
+            if (!dead && address.equals(member.address())) {
+                return Optional.of(this);
+            }
             return instances.stream()
                     .filter(other -> !other.dead && other.address.equals(member.address()))
                     .findAny();
@@ -418,45 +506,71 @@ final class SimulatedPeers implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<PushResult> push(
+        public CompletableFuture<PushOutcome> push(
                 Member member, TenantId tenant, ByteBuffer spans) {
-            IngestBackpressureException refusal =
-                    new IngestBackpressureException("no connection", Duration.ZERO);
-            Optional<Instance> owner = at(member).filter(this::reaches);
-            if (owner.isEmpty()) {
-                return CompletableFuture.failedFuture(refusal);
-            }
             byte[] request = new byte[spans.remaining()];
             spans.duplicate().get(request);
-            CompletableFuture<PushResult> result = new CompletableFuture<>();
-            boolean answered =
-                    owner.get()
-                            .step(
-                                    () -> {
-                                        try {
-                                            result.complete(
-                                                    owner.get()
-                                                            .peer
-                                                            .accept(
-                                                                    tenant,
-                                                                    LiveStoreKit.batch(request)));
-                                        } catch (IngestBackpressureException e) {
-                                            result.completeExceptionally(e);
-                                        }
-                                    });
-            return answered ? result : CompletableFuture.failedFuture(refusal.asUncertain());
+            return CompletableFuture.completedFuture(push(member, tenant, request));
+        }
+
+        private PushOutcome push(Member member, TenantId tenant, byte[] request) {
+            IngestBackpressureException failure =
+                    new IngestBackpressureException("no answer", Duration.ZERO);
+            Instance owner = at(member).orElse(null);
+            if (owner == null || (!reaches(owner) && random.nextBoolean())) {
+                return new PushOutcome.Refused(failure);
+            }
+            if (!reaches(owner)) {
+                // The first calls to a hanging member; it refuses them if it gets them later.
+                return new PushOutcome.Stalled(failure.asUncertain());
+            }
+            AtomicReference<PushOutcome> outcome = new AtomicReference<>();
+            SpanBatch batch = LiveStoreKit.batch(request);
+            Runnable receive =
+                    () -> outcome.set(owner.peer.receive(Optional.of(member.id()), tenant, batch));
+            if (owner == this) {
+                receive.run();
+            } else if (!owner.step(receive::run)) {
+                return new PushOutcome.Unknown(failure.asUncertain());
+            }
+            if (outcome.get() instanceof PushOutcome.Stalled) {
+                stalled.addAll(LiveStoreKit.keys(request));
+            }
+            return outcome.get();
         }
 
         @Override
-        public CompletableFuture<Optional<UUID>> refresh(Member member) {
-            Optional<Instance> other = at(member);
-            if (other.isEmpty()) {
-                return CompletableFuture.completedFuture(Optional.empty());
+        public CompletableFuture<Boolean> ping(Member member) {
+            return call(member, _ -> true);
+        }
+
+        @Override
+        public CompletableFuture<Boolean> refresh(Member member) {
+            return call(member, asked -> asked == this || asked.step(asked.peer::refresh));
+        }
+
+        private CompletableFuture<Boolean> call(Member member, Predicate<Instance> served) {
+            Instance asked = at(member).orElse(null);
+            if (asked == null && !silentAddresses.contains(member.address())) {
+                return CompletableFuture.completedFuture(false);
             }
-            Instance asked = other.get();
-            return asked == this || (reaches(asked) && asked.step(asked.peer::refresh))
-                    ? CompletableFuture.completedFuture(asked.peer.self().map(Member::id))
+            return asked != null && reaches(asked) && served.test(asked)
+                    ? CompletableFuture.completedFuture(
+                            asked.peer.self().equals(Optional.of(member)))
                     : CompletableFuture.failedFuture(new IOException("no answer"));
+        }
+
+        @Override
+        public boolean isUnreachable(Member member) {
+            return false;
+        }
+
+        UUID id() {
+            return peer.self().orElseThrow().id();
+        }
+
+        double counter(String name) {
+            return metrics.get(name).counter().count();
         }
     }
 }

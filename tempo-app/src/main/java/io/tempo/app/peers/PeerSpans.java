@@ -73,6 +73,7 @@ public final class PeerSpans implements RecentSpans {
         if (!peer.areAllRunning()) {
             return Optional.of("an instance is missing; see /status/peers");
         }
+        store.purgeLeftovers();
         logPurges.remove(storedAt);
         return Optional.empty();
     }

@@ -41,10 +41,11 @@ public final class PeerTasks implements AutoCloseable {
         Runnable heartbeat = logged("the heartbeat", this::heartbeat);
         Runnable maintenance = logged("listing blocks or trimming the log", peer::maintain);
         heartbeat.run();
+        // The first listing of the blocks may take longer than the heartbeat timeout.
+        schedule(heartbeat, tick, tick);
         maintenance.run();
-        schedule(heartbeat, tick);
-        schedule(maintenance, tick);
-        schedule(logged("a takeover", peer::takeOverMissing), Duration.ZERO);
+        schedule(maintenance, tick, tick);
+        schedule(logged("a takeover", peer::takeOverMissing), Duration.ZERO, Duration.ofSeconds(1));
     }
 
     private void heartbeat() throws IOException {
@@ -53,8 +54,9 @@ public final class PeerTasks implements AutoCloseable {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The tasks log their failures.
-    private void schedule(Runnable task, Duration delay) {
-        threads.scheduleWithFixedDelay(task, delay.toNanos(), tick.toNanos(), TimeUnit.NANOSECONDS);
+    private void schedule(Runnable task, Duration delay, Duration period) {
+        threads.scheduleWithFixedDelay(
+                task, delay.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     private Runnable logged(String name, Task task) {

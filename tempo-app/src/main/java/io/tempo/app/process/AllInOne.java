@@ -5,6 +5,7 @@ import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageConfig;
+import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
@@ -24,6 +25,9 @@ import java.util.Optional;
  * the end the live store finishes its blocks while queries are still answered.
  */
 final class AllInOne implements Composition {
+
+    /** Remembered requests may take this fraction (1/n) of the memory of live spans. */
+    private static final int REQUESTS_ONE_IN = 32;
 
     private Intake intake;
     private String location;
@@ -47,10 +51,15 @@ final class AllInOne implements Composition {
                         config.storage().trace().block(),
                         shell.memory().liveColumnsBytes());
         LiveStore.Backend backend = new LiveStore.Backend(store, blocks);
+        RecentRequests requests =
+                new RecentRequests(
+                        settings.memoryLimitBytes() / REQUESTS_ONE_IN,
+                        System::nanoTime,
+                        shell.metrics());
         RecentParts recent =
                 peers
-                        ? new PeerParts(shell, settings, backend, poller)
-                        : new SingleProcessParts(shell, settings, backend);
+                        ? new PeerParts(shell, settings, backend, poller, requests)
+                        : new SingleProcessParts(shell, settings, backend, requests);
         scheduler = BackendParts.scheduler(shell, store, blocks, poller, recent.recentSpans());
         scheduler.start();
         if (!peers) {

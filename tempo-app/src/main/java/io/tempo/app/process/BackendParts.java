@@ -9,13 +9,17 @@ import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.worker.BackendWorker;
 import io.tempo.backend.worker.BlockRewriter;
 import io.tempo.backend.worker.OthersLoad;
+import io.tempo.core.config.Config;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.schema.HostName;
+import io.tempo.core.peers.LeaseWatch;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Creates the scheduler and the workers for compaction, retention and redaction. */
 final class BackendParts {
@@ -25,6 +29,15 @@ final class BackendParts {
     /** A name that is unique to this process. */
     static String name() {
         return HostName.get() + "-" + ProcessHandle.current().pid();
+    }
+
+    /** Whether a {@link #name} is that of an earlier process of this host that no longer runs. */
+    static boolean seemsEnded(String name) {
+        Matcher pid = Pattern.compile(Pattern.quote(HostName.get()) + "-(\\d{1,18})").matcher(name);
+        return pid.matches()
+                && ProcessHandle.of(Long.parseLong(pid.group(1)))
+                        .filter(process -> !process.equals(ProcessHandle.current()))
+                        .isEmpty();
     }
 
     /**
@@ -47,7 +60,7 @@ final class BackendParts {
                                 recent,
                                 shell.clock(),
                                 shell.metrics()),
-                        name(),
+                        isPeer(shell.config()) ? name() + LeaseWatch.MEMBER_SUFFIX : name(),
                         poller::pollForNewBlocks);
         scheduler.register(shell.http());
         new RedactionApi(scheduler.redactions())
@@ -57,6 +70,10 @@ final class BackendParts {
         return shell.config().target() == Target.ALL
                 ? shell.serving("backend-scheduler", scheduler)
                 : shell.serving("backend-scheduler", scheduler, scheduler::leaseProblem);
+    }
+
+    private static boolean isPeer(Config config) {
+        return config.target() == Target.ALL && config.peers().enabled();
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.tempo.app.process;
 
 import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.model.TenantId;
 import io.tempo.livestore.LiveStore;
 
@@ -23,9 +24,11 @@ final class LiveSpans implements RecentSpans {
     private static final Duration PAUSE = Duration.ofSeconds(10);
 
     private final LiveStore liveStore;
+    private final RecentRequests requests;
     private long flushedAt;
 
-    LiveSpans(LiveStore liveStore) {
+    LiveSpans(LiveStore liveStore, RecentRequests requests) {
+        this.requests = requests;
         this.liveStore = liveStore;
     }
 
@@ -56,6 +59,8 @@ final class LiveSpans implements RecentSpans {
 
     @Override
     public Optional<String> purge(TenantId tenant, Instant storedAt) throws IOException {
+        // Spans that are sent again after their redaction are new.
+        requests.forget(tenant);
         return liveStore
                 .purge(tenant, storedAt)
                 .map(path -> "the live-store still has " + path + "; if it is damaged, delete it");

@@ -6,9 +6,14 @@ import io.tempo.app.peers.PeerSpans;
 import io.tempo.app.peers.PeerTasks;
 import io.tempo.app.peers.PeersPage;
 import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.PeersConfig;
+import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.SpanSink;
+import io.tempo.core.peers.LeaseWatch;
 import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.PeerBackend;
 import io.tempo.core.peers.PeerTimes;
 import io.tempo.core.peers.Roster;
 import io.tempo.core.peers.TraceRouter;
@@ -17,7 +22,9 @@ import io.tempo.core.peers.remote.PeerServer;
 import io.tempo.core.server.BuildInfo;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockListPoller;
+import io.tempo.core.storage.lease.SharedState;
 import io.tempo.livestore.LiveStore;
 import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.livestore.PeerLiveStore;
@@ -54,10 +61,14 @@ final class PeerParts implements RecentParts {
     /** Jobs of other instances that may queue up here, for each processor. */
     private static final int QUEUED_JOBS = 200;
 
+    /** Members' objects that are read at the same time. */
+    private static final int PARALLEL_READS = 32;
+
     private final Shell shell;
     private final PeerDirectory directory;
     private final PeerLiveStore store;
     private final PeerClient client;
+    private final RecentRequests requests;
     private final Peer peer;
     private final PeerTasks tasks;
     private final SpanSink ownSpans;
@@ -67,10 +78,13 @@ final class PeerParts implements RecentParts {
             Shell shell,
             LiveStoreSettings settings,
             LiveStore.Backend backend,
-            BlockListPoller poller)
+            BlockListPoller poller,
+            RecentRequests requests)
             throws IOException {
         this.shell = shell;
+        this.requests = requests;
         Config config = shell.config();
+        PeerTimes times = new PeerTimes(config.peers().heartbeatTimeout(), System::nanoTime);
         directory = shell.serving("peer-directory", PeerDirectory.open(settings.walPath()));
         client =
                 shell.serving(
@@ -79,23 +93,28 @@ final class PeerParts implements RecentParts {
                                 GrpcChannels.of(
                                         "live_store_client.grpc_client_config",
                                         config.liveStoreClient().grpcClientConfig(),
-                                        shell.internalToken())));
+                                        shell.internalToken()),
+                                times.patience(),
+                                pushSpacing(config.peers())));
         store =
                 new PeerLiveStore(
                         settings,
                         shell.tenants(),
                         backend,
                         new PeerLiveStore.Options(
-                                config.peers().log(), directory.scratch(), keptAfterCopy(config)),
+                                config.peers().log(),
+                                directory.scratch(),
+                                keptAfterCopy(config),
+                                config.peers().logInterval()),
                         shell.clock(),
                         shell.metrics());
         shell.serving("peer-store", store);
-        PeerTimes times = new PeerTimes(config.peers().heartbeatTimeout(), System::nanoTime);
+        ObjectStore objects = backend.store().objects();
         peer =
                 new Peer(
-                        backend.store().objects(),
-                        poller::pollForNewBlocks,
+                        new PeerBackend(objects, poller, leaseWatch(objects), PARALLEL_READS),
                         store,
+                        requests,
                         client,
                         times,
                         UUID::randomUUID);
@@ -108,10 +127,27 @@ final class PeerParts implements RecentParts {
         ownSpans = GeneratorPart.tap(shell, store, directory.suffix());
         shell.<AutoCloseable>intake("peers", peer::stopAccepting, peer::unreadyReason);
         shell.grpc(
-                new PeerServer(peer, new MemoryBudget(shell.memory().requestBodyBytes()))
+                new PeerServer(
+                                peer,
+                                new MemoryBudget(shell.memory().requestBodyBytes()),
+                                times.patience())
                         ::register);
         shell.page(PeersPage.of(peer, client));
         bindMetrics();
+    }
+
+    /** A request waits for the log in the bucket anyway, so its spans can wait a little more. */
+    private static Duration pushSpacing(PeersConfig peers) {
+        return peers.log() == PeersConfig.Log.BUCKET
+                ? peers.logInterval().dividedBy(8)
+                : Duration.ZERO;
+    }
+
+    private LeaseWatch leaseWatch(ObjectStore objects) {
+        return new LeaseWatch(
+                new SharedState(
+                        objects, BackendScheduler.STATE, BackendParts.name(), shell.clock()),
+                BackendParts::seemsEnded);
     }
 
     /** An instance whose block list is older than this reports its answers as partial. */
@@ -176,7 +212,7 @@ final class PeerParts implements RecentParts {
 
     @Override
     public RecentSpans recentSpans() {
-        return new PeerSpans(peer, store, LiveSpans::new);
+        return new PeerSpans(peer, store, live -> new LiveSpans(live, requests));
     }
 
     @Override
@@ -188,7 +224,7 @@ final class PeerParts implements RecentParts {
                 BuildInfo.current().version(),
                 ownSpans);
         tasks.start();
-        return new TraceRouter(peer, client, shell.metrics());
+        return new TraceRouter(peer, client, Thread::startVirtualThread, shell.metrics());
     }
 
     private String address() {

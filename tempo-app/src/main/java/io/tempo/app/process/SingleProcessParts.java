@@ -1,6 +1,7 @@
 package io.tempo.app.process;
 
 import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.livestore.LiveStore;
 import io.tempo.livestore.LiveStoreSettings;
@@ -17,10 +18,16 @@ import java.io.IOException;
 final class SingleProcessParts implements RecentParts {
     private final LiveStore liveStore;
     private final SpanSink sink;
+    private final RecentRequests requests;
 
     /** Adds the parts to the shell, before it listens, and starts the live store. */
-    SingleProcessParts(Shell shell, LiveStoreSettings settings, LiveStore.Backend backend)
+    SingleProcessParts(
+            Shell shell,
+            LiveStoreSettings settings,
+            LiveStore.Backend backend,
+            RecentRequests requests)
             throws IOException {
+        this.requests = requests;
         liveStore =
                 new LiveStore(settings, shell.tenants(), backend, shell.clock(), shell.metrics());
         FrontendMetrics metrics = new FrontendMetrics(shell.metrics());
@@ -48,12 +55,12 @@ final class SingleProcessParts implements RecentParts {
 
     @Override
     public RecentSpans recentSpans() {
-        return new LiveSpans(liveStore);
+        return new LiveSpans(liveStore, requests);
     }
 
     @Override
     public SpanSink start() {
-        return sink;
+        return (tenant, batch) -> requests.pushOnce(tenant, batch, sink);
     }
 
     @Override

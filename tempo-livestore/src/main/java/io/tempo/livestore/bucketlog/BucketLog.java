@@ -1,5 +1,7 @@
 package io.tempo.livestore.bucketlog;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
@@ -11,17 +13,15 @@ import io.tempo.core.storage.UnsupportedConditionException;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -29,25 +29,29 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Writes the log of one incarnation. Records of all tenants are collected and written together
- * (group commit): at most once an interval, or as soon as an object is full. There is no thread:
- * one of the callers that wait in {@link #sync} writes for all, so an idle log makes no requests.
+ * (group commit): at most once an interval, or as soon as an object is full. There is no timer: the
+ * callers that wait in {@link #sync} start the writes, so an idle log makes no requests. They also
+ * repeat a write that fails or hangs, and give up when the log is {@linkplain LogPacing stalled}.
  * Thread-safe.
  */
 public final class BucketLog {
-    /** The default time between the starts of two writes. */
-    public static final Duration INTERVAL = Duration.ofMillis(250);
-
     private static final int OBJECT_BYTES = 8 << 20;
 
     /** Closed objects that may wait to be written before further requests wait, too. */
     private static final int BACKLOG = 2;
 
-    private static final long SYNC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final long SLOW_WRITE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** Attempts of one write that may run at the same time. */
+    private static final int MAX_RUNNING = 3;
+
+    /** In stall times: the longest wait for one write, however slow the store has been. */
+    private static final int MAX_WAIT = 5;
+
+    /** In stall times: how long other instances may need to notice that an outage has ended. */
+    private static final int RECOVERY = 10;
 
     private final ObjectStore store;
     private final UUID incarnation;
-    private final long intervalNanos;
+    private final LogPacing pacing;
     private final Timer writes;
     private final Counter writtenBytes;
     private final Counter failedWrites;
@@ -74,9 +78,21 @@ public final class BucketLog {
     /** The object after the last one that has records. */
     private long recordsEnd;
 
-    private boolean writing;
-    private long writeBeganNanos;
-    private boolean failing;
+    /** The write of the first closed object; null if none has begun. */
+    private LogWrite write;
+
+    /** When the last attempt began. */
+    private long attemptNanos;
+
+    /** A moving average of the durations of successful attempts. */
+    private long usualWriteNanos;
+
+    private long stallEndedNanos;
+
+    /** Whether an attempt may yet create an object that was deleted. */
+    private volatile boolean mayHaveStrays;
+
+    private volatile boolean compressed;
     private volatile boolean fenced;
 
     /** Objects below this number are deleted. */
@@ -92,12 +108,12 @@ public final class BucketLog {
     public record Hold(UUID segment, TenantId tenant, long bytes) {}
 
     /** An empty log. */
-    public BucketLog(
-            ObjectStore store, UUID incarnation, Duration interval, MeterRegistry metrics) {
+    public BucketLog(ObjectStore store, UUID incarnation, LogPacing pacing, MeterRegistry metrics) {
         this.store = store;
         this.incarnation = incarnation;
-        this.intervalNanos = interval.toNanos();
-        this.writeBeganNanos = System.nanoTime() - intervalNanos;
+        this.pacing = pacing;
+        this.attemptNanos = System.nanoTime() - pacing.interval().toNanos();
+        this.stallEndedNanos = System.nanoTime() - RECOVERY * pacing.stall().toNanos();
         this.writes = metrics.timer("tempo_peers_log_write_duration_seconds");
         this.writtenBytes = metrics.counter("tempo_peers_log_written_bytes_total");
         this.failedWrites = metrics.counter("tempo_peers_log_failed_writes_total");
@@ -126,6 +142,11 @@ public final class BucketLog {
                             + problem
                             + ". Upgrade the store or use peers.log: local");
         }
+    }
+
+    /** Sets whether further objects are compressed; at first they are not. */
+    public void setCompressed(boolean compressed) {
+        this.compressed = compressed;
     }
 
     /** Adds a record, and keeps the log from here on until its segment is {@link #release}d. */
@@ -166,28 +187,51 @@ public final class BucketLog {
         return fenced;
     }
 
-    /** Whether the last write has failed, or the current one takes unusually long. */
-    public boolean isStalled() {
+    /** Why the log is stalled; empty if it is not. */
+    public Optional<String> stallReason() {
         lock.lock();
         try {
-            return failing || (writing && System.nanoTime() - writeBeganNanos > SLOW_WRITE_NANOS);
+            return isStalled() ? Optional.of(describeStall()) : Optional.empty();
         } finally {
             lock.unlock();
         }
     }
 
+    private boolean isStalled() {
+        return write != null && System.nanoTime() - write.beganNanos >= stallNanos();
+    }
+
+    private long stallNanos() {
+        long least = pacing.stall().toNanos();
+        return Math.clamp(3 * usualWriteNanos, least, MAX_WAIT * least);
+    }
+
+    private String describeStall() {
+        return write.failure != null
+                ? write.failure
+                : "object storage has not confirmed a write for %d s"
+                        .formatted(NANOSECONDS.toSeconds(System.nanoTime() - write.beganNanos));
+    }
+
     /**
-     * Returns at once while writes keep up; otherwise waits for the records so far. Call it before
-     * storing a request: while the store is down, requests are then refused whole, and their
-     * retries leave no duplicates.
+     * Returns at once while writes keep up, and otherwise waits for the records so far. Call it
+     * before storing a request.
      *
-     * @throws IOException as {@link #sync}
+     * @throws IOException at once if the log is stalled, so that another instance can take the
+     *     request; else as {@link #sync}
      */
     public void awaitRoom() throws IOException {
         lock.lock();
         try {
-            if (isStalled() || closed.size() > BACKLOG) {
-                syncUpTo(Math.max(recordsEnd, openNumber()));
+            if (isStalled() && !fenced && untilNextAttempt() <= 0) {
+                startAttempt();
+            }
+            checkNotFenced();
+            if (isStalled()) {
+                throw new IOException(describeStall());
+            }
+            if (closed.size() > BACKLOG) {
+                syncUpTo(recordsEnd);
             }
         } finally {
             lock.unlock();
@@ -197,8 +241,8 @@ public final class BucketLog {
     /**
      * Returns when all records appended so far are in the store.
      *
-     * @throws IOException if a write fails, takes too long or is fenced. The records may be in the
-     *     store or not; the next call tries again
+     * @throws IOException if the log stalls or is fenced. The records may be in the store or not;
+     *     the next call tries again
      */
     public void sync() throws IOException {
         lock.lock();
@@ -209,14 +253,17 @@ public final class BucketLog {
         }
     }
 
-    /** As {@link #sync}, without waiting for the interval; for callers that hold up other work. */
+    /**
+     * As {@link #sync}, for callers that hold up other work: it does not wait for the interval, and
+     * gives up later.
+     */
     public void syncNow() throws IOException {
         lock.lock();
         try {
             if (!open.isEmpty()) {
                 closeObject();
             }
-            syncUpTo(recordsEnd);
+            syncUpTo(recordsEnd, MAX_WAIT * pacing.stall().toNanos());
         } finally {
             lock.unlock();
         }
@@ -232,23 +279,66 @@ public final class BucketLog {
         }
     }
 
-    private void syncUpTo(long end) throws IOException {
-        long deadline = System.nanoTime() + SYNC_TIMEOUT_NANOS;
-        while (written < end) {
-            if (fenced) {
-                throw new IOException("another instance has taken over this instance's log");
+    /**
+     * As {@link #probe}, but also fails if the log was stalled a short while ago: a store that has
+     * just come back may not have done so for other instances yet.
+     */
+    public void prove() throws IOException {
+        lock.lock();
+        try {
+            if (isStalled()
+                    || System.nanoTime() - stallEndedNanos < RECOVERY * pacing.stall().toNanos()) {
+                throw new IOException("the log is stalled, or has just recovered");
             }
-            long now = System.nanoTime();
-            long left = deadline - now;
-            long untilDue = closed.isEmpty() || failing ? writeBeganNanos + intervalNanos - now : 0;
-            if (left <= 0) {
-                throw new IOException("object storage has not confirmed a write within 10 s");
-            } else if (writing || untilDue > 0) {
-                await(writing ? left : Math.min(left, untilDue));
-            } else {
-                writeNext();
+            syncUpTo(openNumber() + 1);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void syncUpTo(long end) throws IOException {
+        syncUpTo(end, stallNanos());
+    }
+
+    /** Called with the lock. Waits for each write at most {@code patienceNanos}. */
+    private void syncUpTo(long end, long patienceNanos) throws IOException {
+        long called = System.nanoTime();
+        while (written < end) {
+            checkNotFenced();
+            if (untilNextAttempt() <= 0) {
+                startAttempt();
+            }
+            if (written < end && !fenced) {
+                long now = System.nanoTime();
+                long left =
+                        write == null
+                                ? Long.MAX_VALUE
+                                : patienceNanos - Math.min(now - called, now - write.beganNanos);
+                if (left <= 0) {
+                    throw new IOException(describeStall());
+                }
+                await(Math.min(left, untilNextAttempt()));
             }
         }
+    }
+
+    private void checkNotFenced() throws IOException {
+        if (fenced) {
+            throw new IOException("another instance has taken over this instance's log");
+        }
+    }
+
+    private long untilNextAttempt() {
+        long interval = pacing.interval().toNanos();
+        long since = System.nanoTime() - attemptNanos;
+        if (write == null) {
+            return closed.isEmpty() ? interval - since : 0;
+        }
+        long hedge = stallNanos() / 2;
+        if (write.running == 0) {
+            return Math.min(interval, hedge) - since;
+        }
+        return write.running < MAX_RUNNING ? hedge - since : Long.MAX_VALUE;
     }
 
     @SuppressWarnings("WaitNotInLoop") // The caller loops.
@@ -261,49 +351,69 @@ public final class BucketLog {
         }
     }
 
-    /** Called with the lock, which is released during the request. */
-    private void writeNext() throws IOException {
-        if (closed.isEmpty()) {
-            closeObject();
+    /** Called with the lock, which is released meanwhile. */
+    private void startAttempt() {
+        attemptNanos = System.nanoTime();
+        if (write == null) {
+            if (closed.isEmpty()) {
+                closeObject();
+            }
+            write = new LogWrite(incarnation, written, closed.getFirst(), compressed, attemptNanos);
         }
-        LogObject object = closed.getFirst();
-        long number = written;
-        writing = true;
-        writeBeganNanos = System.nanoTime();
-        boolean stored = false;
+        LogWrite started = write;
+        started.running++;
+        if (++started.attempts > 1) {
+            mayHaveStrays = true;
+        }
         lock.unlock();
         try {
-            stored = create(LogObject.key(incarnation, number), object.encode());
-            fenced = !stored;
+            pacing.writers().execute(() -> attempt(started));
         } finally {
             lock.lock();
-            writing = false;
-            failing = !stored;
-            if (stored) {
-                closed.removeFirst();
-                written = number + 1;
-                writtenFloor = object.floor();
-            } else {
-                failedWrites.increment();
-            }
-            changed.signalAll();
         }
     }
 
-    /** Returns false if the key holds a seal. */
-    private boolean create(String key, byte[] content) throws IOException {
+    private void attempt(LogWrite attempted) {
         long began = System.nanoTime();
         try {
-            store.putIfAbsent(key, content);
-        } catch (PreconditionFailedException exists) {
-            // An earlier attempt may have succeeded without an answer.
-            if (!Arrays.equals(store.get(key), content)) {
-                return false;
-            }
+            boolean created = attempted.create(store);
+            ended(attempted, () -> confirm(created, System.nanoTime() - began));
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+            failedWrites.increment();
+            ended(attempted, () -> attempted.failure = String.valueOf(e.getMessage()));
         }
-        writes.record(System.nanoTime() - began, TimeUnit.NANOSECONDS);
-        writtenBytes.increment(content.length);
-        return true;
+    }
+
+    /** Applies the outcome of an attempt, unless another attempt has succeeded meanwhile. */
+    private void ended(LogWrite attempted, Runnable outcome) {
+        lock.lock();
+        try {
+            attempted.running--;
+            if (attempted == write) {
+                outcome.run();
+            }
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void confirm(boolean created, long nanos) {
+        if (!created) {
+            fenced = true;
+            write.failure = "another instance has taken it over";
+            failedWrites.increment();
+            return;
+        }
+        if (isStalled()) {
+            stallEndedNanos = System.nanoTime();
+        }
+        writes.record(nanos, NANOSECONDS);
+        writtenBytes.increment(write.content().length);
+        usualWriteNanos = (usualWriteNanos + nanos) / 2;
+        writtenFloor = closed.removeFirst().floor();
+        written = write.number + 1;
+        write = null;
     }
 
     /** The segments that keep objects of the log alive, oldest first. */
@@ -334,7 +444,7 @@ public final class BucketLog {
         long end;
         lock.lock();
         try {
-            if (failing) {
+            if (write != null) {
                 syncUpTo(openNumber());
             }
             if (writtenFloor < Math.min(floor(), recordsEnd)) {
@@ -353,6 +463,18 @@ public final class BucketLog {
         }
     }
 
+    /** Deletes objects that a late attempt has created again after their deletion. */
+    public void deleteStrays() throws IOException {
+        if (mayHaveStrays) {
+            long end = deleted.get();
+            for (long number : SealedLog.recordNumbers(store, incarnation)) {
+                if (number < end) {
+                    store.delete(LogObject.key(incarnation, number));
+                }
+            }
+        }
+    }
+
     /** Returns a test of whether all records appended so far have been deleted. */
     public BooleanSupplier deletionOfAll() {
         lock.lock();
@@ -367,13 +489,18 @@ public final class BucketLog {
     /**
      * Deletes the whole log if all segments are released. Nothing may be appended afterwards.
      *
+     * @param emptyResult stored as the result of a takeover if an object may yet appear, so that
+     *     other instances delete it
      * @return whether it was deleted
      */
-    public synchronized boolean deleteIfReleased() throws IOException {
+    public synchronized boolean deleteIfReleased(byte[] emptyResult) throws IOException {
         if (!holds().isEmpty()) {
             return false;
         }
         trim();
+        if (mayHaveStrays) {
+            SealedLog.propose(store, incarnation, emptyResult);
+        }
         deleteUpTo(written);
         return true;
     }

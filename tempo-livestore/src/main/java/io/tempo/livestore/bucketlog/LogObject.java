@@ -1,5 +1,9 @@
 package io.tempo.livestore.bucketlog;
 
+import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdCompressCtx;
+
+import io.tempo.core.model.TenantId;
 import io.tempo.core.peers.Peer;
 
 import java.nio.ByteBuffer;
@@ -18,7 +22,16 @@ import java.util.zip.CRC32C;
  */
 record LogObject(long floor, List<LogRecord> records) {
     private static final int MAGIC = 'T' << 24 | 'L' << 16 | 'B' << 8 | '1';
+    static final String LOGS = Peer.FOLDER + "log/";
     static final int HEADER_BYTES = Integer.BYTES + Long.BYTES;
+
+    /** The type of a record whose body is a zstd frame of all records of its object. */
+    private static final byte COMPRESSED = 127;
+
+    private static final int ZSTD_LEVEL = 1;
+
+    /** Smaller objects gain nothing from compression. */
+    private static final int MIN_COMPRESSED_BYTES = 512;
 
     /** The content of a seal, which is shorter than any other object. */
     static byte[] seal() {
@@ -26,7 +39,7 @@ record LogObject(long floor, List<LogRecord> records) {
     }
 
     static String folder(UUID incarnation) {
-        return Peer.FOLDER + "log/" + incarnation + "/";
+        return LOGS + incarnation + "/";
     }
 
     /** Numbers are padded, so that listings have them in order. */
@@ -34,14 +47,46 @@ record LogObject(long floor, List<LogRecord> records) {
         return folder(incarnation) + String.format(Locale.ROOT, "%012d", number);
     }
 
+    /** The length of {@link #encode}. */
+    int encodedBytes() {
+        int recordBytes = records.stream().mapToInt(LogRecord::encodedBytes).sum();
+        return HEADER_BYTES + recordBytes + Integer.BYTES;
+    }
+
     byte[] encode() {
-        int bytes = HEADER_BYTES + records.stream().mapToInt(LogRecord::encodedBytes).sum();
+        int bytes = encodedBytes() - Integer.BYTES;
         ByteBuffer out = ByteBuffer.allocate(bytes + Integer.BYTES).putInt(MAGIC).putLong(floor);
         records.forEach(record -> record.write(out));
         return out.putInt(checksum(out.array(), bytes)).array();
     }
 
-    /** Reads an object; empty if it is damaged. */
+    /**
+     * As {@link #encode}, with the records wrapped in a compressed one. A version that does not
+     * know its type refuses the takeover; it would take another magic number for damage.
+     */
+    byte[] compress() {
+        byte[] plain = encode();
+        int length = plain.length - HEADER_BYTES - Integer.BYTES;
+        if (length < MIN_COMPRESSED_BYTES) {
+            return plain;
+        }
+        byte[] frame = new byte[Math.toIntExact(Zstd.compressBound(length))];
+        int size;
+        try (ZstdCompressCtx zstd = new ZstdCompressCtx().setLevel(ZSTD_LEVEL)) {
+            size = zstd.compressByteArray(frame, 0, frame.length, plain, HEADER_BYTES, length);
+        }
+        LogRecord wrapper =
+                new LogRecord(
+                        TenantId.SINGLE_TENANT,
+                        new UUID(0, 0),
+                        COMPRESSED,
+                        ByteBuffer.allocate(Integer.BYTES).putInt(0, length),
+                        ByteBuffer.wrap(frame, 0, size));
+        LogObject wrapped = new LogObject(floor, List.of(wrapper));
+        return wrapped.encodedBytes() < plain.length ? wrapped.encode() : plain;
+    }
+
+    /** Reads an object, compressed or not; empty if it is damaged. */
     static Optional<LogObject> decode(byte[] content) {
         int end = content.length - Integer.BYTES;
         ByteBuffer in = ByteBuffer.wrap(content);
@@ -51,11 +96,25 @@ record LogObject(long floor, List<LogRecord> records) {
             return Optional.empty();
         }
         long floor = in.limit(end).getLong();
+        List<LogRecord> records = readRecords(in);
+        if (records.size() == 1 && records.getFirst().type() == COMPRESSED) {
+            records = readRecords(decompress(records.getFirst()));
+        }
+        return Optional.of(new LogObject(floor, records));
+    }
+
+    private static List<LogRecord> readRecords(ByteBuffer in) {
         List<LogRecord> records = new ArrayList<>();
         while (in.hasRemaining()) {
             records.add(LogRecord.read(in));
         }
-        return Optional.of(new LogObject(floor, records));
+        return records;
+    }
+
+    private static ByteBuffer decompress(LogRecord wrapper) {
+        byte[] frame = new byte[wrapper.body().remaining()];
+        wrapper.body().get(frame);
+        return ByteBuffer.wrap(Zstd.decompress(frame, wrapper.details().getInt()));
     }
 
     private static int checksum(byte[] content, int length) {

@@ -14,15 +14,17 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
 
 /** The log of another incarnation, after it was sealed and can no longer change. Thread-safe. */
 public final class SealedLog {
@@ -32,6 +34,8 @@ public final class SealedLog {
     private static final int SEAL_ATTEMPTS = 10;
 
     private static final String RESULT = "recovered.json";
+    private static final String ABANDON = "abandon";
+    private static final Pattern NUMBER = Pattern.compile("[0-9]{12}");
 
     private final ObjectStore store;
     private final UUID incarnation;
@@ -40,6 +44,15 @@ public final class SealedLog {
     private final List<Long> numbers;
 
     private final long seal;
+    private final long largestBytes;
+
+    /**
+     * A log that was taken over, and still has objects with records.
+     *
+     * @param result its {@code recovered.json}
+     * @param records the keys of these objects
+     */
+    public record Recovered(ObjectInfo result, List<String> records) {}
 
     /** Where a record is in a downloaded object. */
     public record Place(Path file, int offset, int length) {
@@ -58,11 +71,12 @@ public final class SealedLog {
         }
     }
 
-    private SealedLog(ObjectStore store, UUID incarnation, List<Long> numbers, long seal) {
+    private SealedLog(ObjectStore store, UUID incarnation, NavigableMap<Long, ObjectInfo> objects) {
         this.store = store;
         this.incarnation = incarnation;
-        this.numbers = numbers;
-        this.seal = seal;
+        this.numbers = recordNumbers(objects);
+        this.seal = objects.lastKey();
+        this.largestBytes = objects.values().stream().mapToLong(ObjectInfo::size).max().orElse(0);
     }
 
     /**
@@ -74,13 +88,11 @@ public final class SealedLog {
      */
     public static SealedLog seal(ObjectStore store, UUID incarnation) throws IOException {
         for (int attempt = 0; attempt < SEAL_ATTEMPTS; attempt++) {
-            NavigableMap<Long, Boolean> isSeal = list(store, incarnation);
-            if (!isSeal.isEmpty() && isSeal.lastEntry().getValue()) {
-                long seal = isSeal.lastKey();
-                isSeal.values().removeIf(Boolean::booleanValue);
-                return new SealedLog(store, incarnation, List.copyOf(isSeal.keySet()), seal);
+            NavigableMap<Long, ObjectInfo> objects = list(store, incarnation);
+            if (!objects.isEmpty() && isSeal(objects.lastEntry().getValue())) {
+                return new SealedLog(store, incarnation, objects);
             }
-            long next = isSeal.isEmpty() ? 0 : isSeal.lastKey() + 1;
+            long next = objects.isEmpty() ? 0 : objects.lastKey() + 1;
             try {
                 store.putIfAbsent(LogObject.key(incarnation, next), LogObject.seal());
             } catch (PreconditionFailedException raced) {
@@ -90,53 +102,101 @@ public final class SealedLog {
         throw new IOException("its log cannot be sealed, because it is still being written");
     }
 
-    private static NavigableMap<Long, Boolean> list(ObjectStore store, UUID incarnation)
+    private static NavigableMap<Long, ObjectInfo> list(ObjectStore store, UUID incarnation)
             throws IOException {
-        String folder = LogObject.folder(incarnation);
-        NavigableMap<Long, Boolean> isSeal = new TreeMap<>();
-        for (ObjectInfo object : store.list(folder)) {
-            String name = object.key().substring(folder.length());
-            if (name.matches("[0-9]{12}")) {
-                isSeal.put(Long.valueOf(name), object.size() == LogObject.seal().length);
+        NavigableMap<Long, ObjectInfo> objects = new TreeMap<>();
+        for (ObjectInfo object : store.list(LogObject.folder(incarnation))) {
+            if (NUMBER.matcher(name(object)).matches()) {
+                objects.put(Long.valueOf(name(object)), object);
             }
         }
-        return isSeal;
+        return objects;
+    }
+
+    private static String name(ObjectInfo object) {
+        return object.key().substring(object.key().lastIndexOf('/') + 1);
+    }
+
+    private static boolean isSeal(ObjectInfo object) {
+        return object.size() == LogObject.seal().length;
+    }
+
+    private static List<Long> recordNumbers(NavigableMap<Long, ObjectInfo> objects) {
+        return objects.keySet().stream().filter(number -> !isSeal(objects.get(number))).toList();
+    }
+
+    /** The numbers of a log's objects with records, ascending. */
+    static List<Long> recordNumbers(ObjectStore store, UUID incarnation) throws IOException {
+        return recordNumbers(list(store, incarnation));
+    }
+
+    /** Lists all logs, and returns those whose records can be deleted. */
+    public static List<Recovered> recovered(ObjectStore store) throws IOException {
+        Map<String, List<String>> records = new HashMap<>();
+        List<Recovered> logs = new ArrayList<>();
+        // A log's result is listed after its numbers.
+        for (ObjectInfo object : store.list(LogObject.LOGS)) {
+            String folder = object.key().substring(0, object.key().lastIndexOf('/'));
+            if (NUMBER.matcher(name(object)).matches() && !isSeal(object)) {
+                records.computeIfAbsent(folder, _ -> new ArrayList<>()).add(object.key());
+            } else if (name(object).equals(RESULT) && records.containsKey(folder)) {
+                logs.add(new Recovered(object, records.get(folder)));
+            }
+        }
+        return logs;
+    }
+
+    /** The size of the largest object, which a download holds in memory. */
+    public long largestBytes() {
+        return largestBytes;
+    }
+
+    /** The key of the object by which an operator gives up what cannot be recovered. */
+    public String abandonKey() {
+        return LogObject.folder(incarnation) + ABANDON;
+    }
+
+    /** Whether there is an object at {@link #abandonKey}. */
+    public boolean isAbandoned() throws IOException {
+        return exists(abandonKey());
     }
 
     /**
      * Downloads the objects that are still needed, and visits their records in order.
      *
-     * @param directory receives the objects; the caller deletes it
+     * @param directory receives the objects, and keeps them for another call; the caller deletes it
+     * @param abandoned whether an object that cannot be downloaded counts as lost
      * @param parallelism downloads at a time
      * @return the keys of needed objects that are damaged or absent; their records are lost
      * @throws NoSuchObjectException if another instance has finished the takeover meanwhile
      */
-    public List<String> read(Path directory, int parallelism, BiConsumer<LogRecord, Place> visitor)
+    public List<String> read(
+            Path directory,
+            boolean abandoned,
+            int parallelism,
+            BiConsumer<LogRecord, Place> visitor)
             throws IOException {
-        long floor = floor();
-        Set<Long> downloaded = ConcurrentHashMap.newKeySet();
+        long floor = floor(directory, abandoned);
         Concurrently.forEach(
                 numbers.stream().filter(number -> number >= floor).toList(),
                 parallelism,
-                number -> {
-                    Files.write(directory.resolve(number.toString()), store.get(key(number)));
-                    downloaded.add(number);
-                });
+                number -> download(number, directory, abandoned));
         List<String> lost = new ArrayList<>();
         for (long number = floor; number < seal; number++) {
             Path file = directory.resolve(Long.toString(number));
-            if (!downloaded.contains(number) && exists(number)) {
+            if (!abandoned && !Files.exists(file) && exists(key(number))) {
                 throw new IOException("the listing of its log lacked " + key(number));
             }
-            Optional<LogObject> object =
-                    downloaded.contains(number)
-                            ? LogObject.decode(Files.readAllBytes(file))
-                            : Optional.empty();
+            Optional<LogObject> object = decode(file);
             if (object.isEmpty()) {
                 lost.add(key(number));
                 continue;
             }
             int offset = LogObject.HEADER_BYTES;
+            if (Files.size(file) != object.get().encodedBytes()) {
+                // Places refer to the uncompressed records.
+                replace(file, object.get().encode());
+            }
             for (LogRecord record : object.get().records()) {
                 visitor.accept(record, new Place(file, offset, record.encodedBytes()));
                 offset += record.encodedBytes();
@@ -145,9 +205,35 @@ public final class SealedLog {
         return lost;
     }
 
-    private boolean exists(long number) throws IOException {
+    private Path download(long number, Path directory, boolean abandoned) throws IOException {
+        Path file = directory.resolve(Long.toString(number));
+        if (!Files.exists(file)) {
+            byte[] content;
+            try {
+                content = store.get(key(number));
+            } catch (IOException e) {
+                if (abandoned) {
+                    return file;
+                }
+                throw e;
+            }
+            replace(file, content);
+        }
+        return file;
+    }
+
+    private static void replace(Path file, byte[] content) throws IOException {
+        Path partial = Files.write(file.resolveSibling(file.getFileName() + ".tmp"), content);
+        Files.move(partial, file, StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    private static Optional<LogObject> decode(Path file) throws IOException {
+        return Files.exists(file) ? LogObject.decode(Files.readAllBytes(file)) : Optional.empty();
+    }
+
+    private boolean exists(String key) throws IOException {
         try {
-            store.stat(key(number));
+            store.stat(key);
             return true;
         } catch (NoSuchObjectException none) {
             return false;
@@ -155,9 +241,9 @@ public final class SealedLog {
     }
 
     /** The floor of the last readable object. */
-    private long floor() throws IOException {
+    private long floor(Path directory, boolean abandoned) throws IOException {
         for (long number : numbers.reversed()) {
-            Optional<LogObject> object = LogObject.decode(store.get(key(number)));
+            Optional<LogObject> object = decode(download(number, directory, abandoned));
             if (object.isPresent()) {
                 return object.get().floor();
             }
@@ -181,25 +267,22 @@ public final class SealedLog {
      * @return the result that counts
      */
     public byte[] propose(byte[] result) throws IOException {
+        return propose(store, incarnation, result);
+    }
+
+    static byte[] propose(ObjectStore store, UUID incarnation, byte[] result) throws IOException {
+        String key = LogObject.folder(incarnation) + RESULT;
         try {
-            store.putIfAbsent(resultKey(), result);
+            store.putIfAbsent(key, result);
             return result;
         } catch (PreconditionFailedException decided) {
-            return store.get(resultKey());
+            return store.get(key);
         }
     }
 
     /** The key of the result, for messages. */
     public String resultKey() {
         return LogObject.folder(incarnation) + RESULT;
-    }
-
-    /** Deletes the objects with records, except those given. */
-    public void delete(Set<String> kept, int parallelism) throws IOException {
-        Concurrently.forEach(
-                numbers.stream().map(this::key).filter(key -> !kept.contains(key)).toList(),
-                parallelism,
-                store::delete);
     }
 
     private String key(long number) {

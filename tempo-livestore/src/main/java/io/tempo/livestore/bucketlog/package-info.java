@@ -16,7 +16,10 @@
  *         details length (i32), details, body length (i32), body
  * </pre>
  *
- * The floor is the first object that is still needed. The writer deletes only objects below the
+ * A compressed object has one record of type 127. Its details are the length of the actual records
+ * (i32), and its body is a zstd frame of them.
+ *
+ * <p>The floor is the first object that is still needed. The writer deletes only objects below the
  * floor of an object that it has written, so the last object tells a reader where to start.
  */
 package io.tempo.livestore.bucketlog;

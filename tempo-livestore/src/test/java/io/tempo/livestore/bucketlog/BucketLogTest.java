@@ -1,10 +1,13 @@
 package io.tempo.livestore.bucketlog;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 
@@ -16,9 +19,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** The log in the bucket, without a live store. */
 class BucketLogTest {
@@ -29,7 +35,11 @@ class BucketLogTest {
     @TempDir private Path folder;
 
     private BucketLog log(Duration interval) {
-        return new BucketLog(store, id, interval, new SimpleMeterRegistry());
+        return log(new LogPacing(interval, Duration.ZERO, Runnable::run));
+    }
+
+    private BucketLog log(LogPacing pacing) {
+        return new BucketLog(store, id, pacing, new SimpleMeterRegistry());
     }
 
     private LogRecord record(int bytes) {
@@ -49,7 +59,9 @@ class BucketLogTest {
 
     private List<LogRecord> recover() throws IOException {
         List<SealedLog.Place> places = new ArrayList<>();
-        assertThat(SealedLog.seal(bucket, id).read(folder, 2, (_, place) -> places.add(place)))
+        assertThat(
+                        SealedLog.seal(bucket, id)
+                                .read(folder, false, 2, (_, place) -> places.add(place)))
                 .isEmpty();
         List<LogRecord> records = new ArrayList<>();
         for (SealedLog.Place place : places) {
@@ -67,6 +79,79 @@ class BucketLogTest {
 
         assertThat(bucket.list("")).hasSize(1);
         assertThat(recover()).isEqualTo(records);
+    }
+
+    @Test
+    void aCompressedObjectIsSmallerAndIsReadBackTwice() throws IOException {
+        BucketLog log = log(Duration.ZERO);
+        log.setCompressed(true);
+        List<LogRecord> records = new ArrayList<>(Collections.nCopies(100, record(1000)));
+        random.ints(20, 0, 100).mapToObj(this::record).forEach(records::add);
+        records.forEach(log::append);
+        log.sync();
+
+        assertThat(bucket.list("")).singleElement().matches(object -> object.size() < 10_000);
+        assertThat(recover()).isEqualTo(records);
+        assertThat(recover()).isEqualTo(records);
+    }
+
+    /** Makes the next writes hang until the latch opens. */
+    private CountDownLatch hang(int writes) {
+        CountDownLatch end = new CountDownLatch(1);
+        AtomicInteger left = new AtomicInteger(writes);
+        store.failWhen(
+                (operation, _) -> {
+                    if (operation.equals("putIf") && left.getAndDecrement() > 0) {
+                        Eventually.until("the write may go on", () -> end.getCount() == 0);
+                    }
+                });
+        return end;
+    }
+
+    private static LogPacing stallingAfter(Duration stall) {
+        return new LogPacing(Duration.ZERO, stall, Thread::startVirtualThread);
+    }
+
+    @Test
+    void aHangingWriteIsHedgedAndItsLateObjectIsDeleted() throws IOException {
+        BucketLog log = log(stallingAfter(Duration.ofMillis(100)));
+        CountDownLatch end = hang(1);
+        LogRecord record = record(10);
+        log.append(record);
+        Eventually.passes(
+                "a second attempt succeeds", () -> assertThatNoException().isThrownBy(log::sync));
+
+        log.release(List.of(record.segment()));
+        Eventually.passes(
+                "the log is trimmed", () -> assertThatNoException().isThrownBy(log::trim));
+        end.countDown();
+        String first = LogObject.key(id, 0);
+        Eventually.until("the first attempt arrives", () -> keys().contains(first));
+        log.deleteStrays();
+
+        assertThat(keys()).doesNotContain(first);
+        assertThat(log.isFenced()).isFalse();
+    }
+
+    private List<String> keys() {
+        return bucket.list("").stream().map(ObjectInfo::key).toList();
+    }
+
+    @Test
+    void aStalledLogRefusesRequestsUntilAWriteSucceeds() throws IOException {
+        BucketLog log = log(stallingAfter(Duration.ofMillis(20)));
+        CountDownLatch end = hang(Integer.MAX_VALUE);
+        LogRecord record = record(10);
+        log.append(record);
+
+        assertThatThrownBy(log::sync).hasMessageContaining("has not confirmed a write");
+        assertThatThrownBy(log::awaitRoom).hasMessageContaining("has not confirmed a write");
+        assertThatThrownBy(log::prove).hasMessageContaining("stalled");
+
+        end.countDown();
+        Eventually.until("the log recovers", () -> log.stallReason().isEmpty());
+        log.awaitRoom();
+        assertThat(recover()).containsExactly(record);
     }
 
     @Test

@@ -97,7 +97,10 @@ public final class PeerJobs implements JobRunner {
         RecentJobOutcome outcome =
                 await(
                         member,
-                        client.stub(member, RecentJobsGrpc.RecentJobsFutureStub.class).run(message),
+                        client.watch(
+                                member,
+                                client.stub(member, RecentJobsGrpc.RecentJobsFutureStub.class)
+                                        .run(message)),
                         control);
         if (outcome.hasDone()) {
             return AnswerCodec.decode(outcome.getDone(), job);
@@ -111,7 +114,7 @@ public final class PeerJobs implements JobRunner {
         }
     }
 
-    /** Waits as long as the query does; the connection's pings detect a member that hangs. */
+    /** Waits as long as the query does, and the member answers pings. */
     private RecentJobOutcome await(Member member, Future<RecentJobOutcome> call, JobControl control)
             throws IOException {
         try {

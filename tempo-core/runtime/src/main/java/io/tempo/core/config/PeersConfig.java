@@ -7,12 +7,17 @@ import java.time.Duration;
 /**
  * Block {@code peers}: several {@code -target=all} processes that act as one server.
  *
+ * @param logInterval between two writes of the log in the bucket
  * @param advertiseAddress host or host:port at which other instances reach the gRPC listener; "" to
  *     derive it from the listener
  * @param heartbeatTimeout an instance without a heartbeat for this long is considered missing
  */
 public record PeersConfig(
-        boolean enabled, Log log, String advertiseAddress, Duration heartbeatTimeout) {
+        boolean enabled,
+        Log log,
+        Duration logInterval,
+        String advertiseAddress,
+        Duration heartbeatTimeout) {
 
     /** Where spans are durable before they are in a stored block. */
     public enum Log {
@@ -26,6 +31,7 @@ public record PeersConfig(
         return new PeersConfig(
                 s.bool("enabled"),
                 s.constant(Log.class, "log"),
+                s.duration("log_interval"),
                 s.text("advertise_address"),
                 s.duration("heartbeat_timeout"));
     }

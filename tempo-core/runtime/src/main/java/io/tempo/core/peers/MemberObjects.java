@@ -8,6 +8,9 @@ import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectStore;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.Locale;
@@ -19,10 +22,11 @@ import java.util.regex.Pattern;
 
 /**
  * The members' objects, {@code @peers/members/<id>.json}. Each has the fields {@code name}, {@code
- * address}, {@code log}, {@code version} and {@code heartbeat}, a counter; unknown fields are
- * ignored. Thread-safe.
+ * address}, {@code log}, {@code version}, {@code protocol} and {@code heartbeat}, a counter;
+ * unknown fields are ignored. Thread-safe.
  */
 record MemberObjects(ObjectStore store) {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberObjects.class);
     private static final String PREFIX = Peer.FOLDER + "members/";
     private static final Pattern KEY =
             Pattern.compile(
@@ -65,7 +69,8 @@ record MemberObjects(ObjectStore store) {
                         json.path("log").asText().equals("local")
                                 ? PeersConfig.Log.LOCAL
                                 : PeersConfig.Log.BUCKET,
-                        json.path("version").asText(""));
+                        json.path("version").asText(""),
+                        json.path("protocol").asInt(1));
         return Optional.of(new Heartbeat(member, json.path("heartbeat").asLong()));
     }
 
@@ -85,12 +90,22 @@ record MemberObjects(ObjectStore store) {
                         .put("address", member.address())
                         .put("log", member.log().name().toLowerCase(Locale.ROOT))
                         .put("version", member.version())
+                        .put("protocol", member.protocol())
                         .put("heartbeat", heartbeat.count());
         store.put(key(member.id()), JSON.writeValueAsBytes(json));
     }
 
     void delete(UUID id) throws IOException {
         store.delete(key(id));
+    }
+
+    /** Deletes a former member's {@link Handover}, if possible; a later sweep does otherwise. */
+    void deleteHandover(UUID id) {
+        try {
+            store.delete(Handover.key(id));
+        } catch (IOException e) {
+            LOG.debug("cannot delete {}", Handover.key(id), e);
+        }
     }
 
     private static String key(UUID id) {

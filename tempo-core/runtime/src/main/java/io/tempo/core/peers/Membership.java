@@ -1,6 +1,8 @@
 package io.tempo.core.peers;
 
+import io.tempo.core.config.PeersConfig;
 import io.tempo.core.peers.MemberObjects.Heartbeat;
+import io.tempo.core.storage.Concurrently;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,13 +18,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Reads the member list and keeps the {@link Roster} of this instance. Thread-safe. */
 final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
     private final MemberObjects objects;
-    private final Peer.BlockPoll blocks;
+    private final PeerBackend backend;
     private final PeerTimes times;
 
     /** Held while the store is read; {@code this} guards the fields and is held only briefly. */
@@ -31,15 +34,21 @@ final class Membership {
     /** Held during a poll, so that callers with the same reason share it. */
     private final Object settling = new Object();
 
+    /** Held while handovers are read, which must not wait for a poll. */
+    private final Object learning = new Object();
+
     private final Map<UUID, Seen> members = new LinkedHashMap<>();
     private Member self;
+
+    /** The name of a running process that writes to the store without being a member. */
+    private Optional<String> nonMember = Optional.empty();
 
     /** Successful reads of the list, and when the last one began. */
     private long reads;
 
     private long readNanos;
 
-    /** The last read that ended a gap, in which a member may have come and gone unnoticed. */
+    /** The last read that showed that a process may have stored blocks and gone unnoticed. */
     private long gapRead;
 
     /** The last read that found a reason to poll the block list. */
@@ -55,9 +64,14 @@ final class Membership {
      */
     private record Seen(Heartbeat heartbeat, Duration silence, long goneAt) {}
 
-    Membership(MemberObjects objects, Peer.BlockPoll blocks, PeerTimes times) {
+    @FunctionalInterface
+    private interface Read {
+        void run() throws IOException;
+    }
+
+    Membership(MemberObjects objects, PeerBackend backend, PeerTimes times) {
         this.objects = objects;
-        this.blocks = blocks;
+        this.backend = backend;
         this.times = times;
     }
 
@@ -75,6 +89,17 @@ final class Membership {
         return seen != null && seen.goneAt == 0;
     }
 
+    /** The last heartbeat that was read of a member; 0 if it is unknown. */
+    synchronized long heartbeat(Member member) {
+        Seen seen = members.get(member.id());
+        return seen == null ? 0 : seen.heartbeat.count();
+    }
+
+    /** Whether a member of protocol 1 is known. */
+    synchronized boolean hasOldMembers() {
+        return members.values().stream().anyMatch(seen -> seen.heartbeat.member().isOld());
+    }
+
     /** Reads all members' objects. After a failure the roster is unchanged, and ages. */
     void refresh() throws IOException {
         synchronized (refreshing) {
@@ -82,10 +107,11 @@ final class Membership {
             // Known members are read even if the listing lacks them: it may be incomplete.
             Set<UUID> ids = knownIds();
             ids.addAll(objects.list());
-            Map<UUID, Optional<Heartbeat>> found = new LinkedHashMap<>();
-            for (UUID id : ids) {
-                found.put(id, objects.read(id));
-            }
+            Map<UUID, Optional<Heartbeat>> found = new ConcurrentHashMap<>();
+            List<Read> requests = new ArrayList<>();
+            requests.add(backend.lease()::read);
+            ids.forEach(id -> requests.add(() -> found.put(id, objects.read(id))));
+            Concurrently.forEach(requests, backend.parallelRequests(), Read::run);
             apply(found, began);
         }
     }
@@ -96,8 +122,9 @@ final class Membership {
 
     private synchronized void apply(Map<UUID, Optional<Heartbeat>> found, long began) {
         boolean afterGap = isOutdated();
-        // Time without observation is not silence: the store may have been down for everyone.
-        Duration observed = afterGap ? Duration.ZERO : Duration.ofNanos(began - readNanos);
+        // A long gap counts as a short one: the store may have been down for everyone, or be slow.
+        Duration observed =
+                Duration.ofNanos(Math.min(began - readNanos, times.outdated().toNanos()));
         reads++;
         readNanos = began;
         if (afterGap) {
@@ -108,12 +135,29 @@ final class Membership {
                 (id, heartbeat) -> {
                     if (heartbeat.isPresent()) {
                         members.put(id, present(members.get(id), heartbeat.get(), observed));
-                    } else {
-                        // Also for a member never read before: it may have stored blocks.
+                    } else if (members.computeIfPresent(id, (_, seen) -> gone(seen)) == null) {
+                        // A member that was never read may have stored blocks.
                         pollWanted = reads;
-                        members.computeIfPresent(id, (_, seen) -> gone(seen));
                     }
                 });
+        applyLease();
+    }
+
+    private void applyLease() {
+        Optional<String> now = backend.lease().nonMember(hasOldMembers(), times);
+        if (now.isPresent() && !now.equals(nonMember)) {
+            LOG.warn("answers are partial: {}", describeNonMember(now.get()));
+        } else if (now.isEmpty() && nonMember.isPresent()) {
+            LOG.info("process {} has ended; listing its blocks", nonMember.get());
+            gapRead = reads;
+            pollWanted = reads;
+        }
+        nonMember = now;
+    }
+
+    private static String describeNonMember(String name) {
+        return "process %s uses this store without peers.enabled, so its recent spans cannot be queried"
+                .formatted(name);
     }
 
     private Seen present(Seen before, Heartbeat now, Duration observed) {
@@ -127,7 +171,10 @@ final class Membership {
         Seen after = new Seen(now, before.silence.plus(observed), 0);
         if (isMissing(after) && !isMissing(before) && !member.equals(self)) {
             LOG.warn("{} is missing: no heartbeat for {} s", member, after.silence.toSeconds());
-            pollWanted = reads;
+            if (member.log() == PeersConfig.Log.LOCAL) {
+                // No takeover will name the blocks that it has flushed lately.
+                pollWanted = reads;
+            }
         }
         return after;
     }
@@ -144,10 +191,63 @@ final class Membership {
         return reads == 0 || times.hasPassed(times.outdated(), readNanos);
     }
 
-    /** Polls the block list if members have left or are missing, and drops those that have left. */
+    /** Drops the members that have left, and polls the block list if there is a reason. */
     void settle() throws IOException {
+        applyHandovers();
         synchronized (settling) {
             pollIfWanted();
+        }
+    }
+
+    /** Drops the members that have left; polls only if one of them has not named its blocks. */
+    void dropLeft() throws IOException {
+        if (!applyHandovers()) {
+            synchronized (settling) {
+                pollIfWanted();
+            }
+        }
+    }
+
+    /** Returns whether all members that have left are dropped. */
+    private boolean applyHandovers() {
+        synchronized (learning) {
+            boolean all = true;
+            for (Seen seen : left()) {
+                boolean added = addBlocks(seen.heartbeat.member());
+                synchronized (this) {
+                    if (added) {
+                        drop(seen);
+                    } else {
+                        pollWanted = reads;
+                    }
+                }
+                all &= added;
+            }
+            return all;
+        }
+    }
+
+    private synchronized List<Seen> left() {
+        return members.values().stream().filter(seen -> seen.goneAt > 0).toList();
+    }
+
+    private boolean addBlocks(Member member) {
+        try {
+            Optional<Handover> handover =
+                    Handover.read(backend.objects(), member.id()).filter(Handover::complete);
+            if (handover.isPresent()) {
+                backend.blocks().addPublished(handover.get().blocks());
+            }
+            return handover.isPresent();
+        } catch (IOException e) {
+            LOG.warn("cannot add the blocks of {}, will list all: {}", member, e.getMessage());
+            return false;
+        }
+    }
+
+    private void drop(Seen seen) {
+        if (members.remove(seen.heartbeat.member().id(), seen)) {
+            LOG.info("{} has left", seen.heartbeat.member());
         }
     }
 
@@ -159,15 +259,10 @@ final class Membership {
             }
             after = reads;
         }
-        blocks.poll();
+        backend.blocks().pollForNewBlocks();
         synchronized (this) {
             polledAfter = Math.max(polledAfter, after);
-            for (Seen seen : List.copyOf(members.values())) {
-                if (seen.goneAt > 0 && seen.goneAt <= after) {
-                    members.remove(seen.heartbeat.member().id());
-                    LOG.info("{} has left", seen.heartbeat.member());
-                }
-            }
+            left().stream().filter(seen -> seen.goneAt <= after).forEach(this::drop);
         }
     }
 
@@ -203,6 +298,9 @@ final class Membership {
             return Optional.of(
                     "the list of instances was last read from object storage %d s ago"
                             .formatted(Duration.ofNanos(times.now() - readNanos).toSeconds()));
+        }
+        if (nonMember.isPresent()) {
+            return nonMember.map(Membership::describeNonMember);
         }
         return gapRead > polledAfter
                 ? Optional.of("the blocks of other instances have not been listed yet")

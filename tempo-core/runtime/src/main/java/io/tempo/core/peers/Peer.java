@@ -3,6 +3,7 @@ package io.tempo.core.peers;
 import io.tempo.core.config.PeersConfig;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
+import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
@@ -23,14 +24,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * The life cycle of this instance among its peers: joining, heartbeats, taking over missing
  * members, leaving. It has no threads: the caller runs {@link #heartbeat}, {@link #maintain} and
- * {@link #takeOverMissing} every {@link PeerTimes#tick}, independently of each other. Thread-safe.
+ * {@link #takeOverMissing} every {@link PeerTimes#tick}, independently of each other; the last one
+ * may run more often. Thread-safe.
  */
 public final class Peer {
     /** The folder of all objects of peers. No tenant can have this name. */
@@ -38,11 +40,14 @@ public final class Peer {
 
     private static final Logger LOG = LoggerFactory.getLogger(Peer.class);
     private static final Duration RETRY = Duration.ofSeconds(1);
-    private static final int LEAVE_CALLS = 4;
+    private static final int LEAVE_CALLS = 6;
 
     private final MemberObjects objects;
     private final Membership membership;
+    private final Probes probes;
+    private final Takeovers takeovers;
     private final PeerStore store;
+    private final RecentRequests requests;
     private final PeerCalls calls;
     private final PeerTimes times;
     private final Supplier<UUID> ids;
@@ -50,42 +55,47 @@ public final class Peer {
     /** Read-locked while spans are stored, so that leaving can wait for them. */
     private final ReentrantReadWriteLock storing = new ReentrantReadWriteLock();
 
-    /** Earlier incarnations of this instance, which need no timeout to be known as ended. */
-    private final Set<UUID> predecessors = ConcurrentHashMap.newKeySet();
-
     private volatile Member self;
     private volatile SpanSink sink;
     private volatile boolean announced;
     private volatile boolean leaving;
+    private volatile long lastHeartbeatNanos;
+
+    /** A running member that publishes this one's address, and keeps it from being announced. */
+    private volatile Optional<Member> rival = Optional.empty();
+
+    private volatile boolean hasLeftovers = true;
+
+    // For the thread of takeovers.
+    private long pingedNanos;
+    private long sweptNanos;
 
     // Guarded by this.
     private final Set<UUID> informed = new HashSet<>();
     private long heartbeats;
     private long firstHeartbeatNanos;
-    private long lastHeartbeatNanos;
     private boolean left;
-
-    /** Brings the block list up to date by listing the store. */
-    @FunctionalInterface
-    public interface BlockPoll {
-        void poll() throws IOException;
-    }
 
     /**
      * An instance that has not joined yet.
      *
+     * @param requests recognises repeated requests
      * @param ids gives each incarnation a random id
      */
     public Peer(
-            ObjectStore bucket,
-            BlockPoll blocks,
+            PeerBackend backend,
             PeerStore store,
+            RecentRequests requests,
             PeerCalls calls,
             PeerTimes times,
             Supplier<UUID> ids) {
-        this.objects = new MemberObjects(bucket);
-        this.membership = new Membership(objects, blocks, times);
+        this.objects = new MemberObjects(backend.objects());
+        this.membership = new Membership(objects, backend, times);
+        this.probes = new Probes(calls, membership, times);
+        this.takeovers = new Takeovers(probes, times);
+        this.pingedNanos = times.now() - times.tick().toNanos();
         this.store = store;
+        this.requests = requests;
         this.calls = calls;
         this.times = times;
         this.ids = ids;
@@ -106,14 +116,38 @@ public final class Peer {
         return Optional.ofNullable(self);
     }
 
-    /** Why this instance does not store spans now; empty if it does. */
+    /** Why a load balancer should not send requests here; empty if it should. */
     public Optional<String> unreadyReason() {
+        return refusal().or(this::storeProblem);
+    }
+
+    /** Why this instance cannot use the bucket that holds its log; empty if it can. */
+    public Optional<String> storeProblem() {
+        Member now = self;
+        // An idle log makes no requests, so only the heartbeat shows that the bucket is gone.
+        if (now != null
+                && now.log() == PeersConfig.Log.BUCKET
+                && times.hasPassed(times.outdated().multipliedBy(2), lastHeartbeatNanos)) {
+            return Optional.of("the instance cannot write its heartbeat to object storage");
+        }
+        return store.logProblem();
+    }
+
+    /** Why this instance does not store spans now; empty if it does. */
+    private Optional<String> refusal() {
         if (leaving) {
             return Optional.of("the instance is stopping");
         }
-        return announced
-                ? Optional.empty()
-                : Optional.of("the instance is not yet known to all other instances");
+        if (announced) {
+            return Optional.empty();
+        }
+        return rival.map(Peer::describeRival)
+                .or(() -> Optional.of("the instance is not yet known to all other instances"));
+    }
+
+    private static String describeRival(Member rival) {
+        return "instance %s also publishes the address %s. Set peers.advertise_address of each instance to an address of its own"
+                .formatted(rival.name(), rival.address());
     }
 
     /**
@@ -126,32 +160,79 @@ public final class Peer {
             String name, String address, PeersConfig.Log log, String version, SpanSink sink)
             throws IOException {
         this.sink = sink;
-        become(new Member(ids.get(), name, address, log, version));
+        become(new Member(ids.get(), name, address, log, version, Member.PROTOCOL));
     }
 
     private void become(Member next) throws IOException {
         store.begin(next.id());
         membership.become(next);
+        lastHeartbeatNanos = times.now();
         self = next;
         heartbeats = 0;
         informed.clear();
     }
 
     /**
-     * Stores spans here, whichever member owns their traces.
+     * Stores spans that another member has sent.
      *
-     * @throws IngestBackpressureException also while this instance joins or leaves
+     * @param incarnation that they are meant for; empty if the sender speaks protocol 1
      */
-    public PushResult accept(TenantId tenant, SpanBatch batch) throws IngestBackpressureException {
+    public PushOutcome receive(Optional<UUID> incarnation, TenantId tenant, SpanBatch batch) {
+        boolean meant =
+                incarnation.isPresent()
+                        ? incarnation.equals(self().map(Member::id))
+                        : membership.hasOldMembers();
+        return meant
+                ? accept(tenant, batch)
+                : PushOutcome.of(
+                        new IngestBackpressureException(
+                                "the spans are meant for another instance at this address", RETRY));
+    }
+
+    /** Stores spans here, whichever member owns their traces, unless they are here already. */
+    PushOutcome accept(TenantId tenant, SpanBatch batch) {
         storing.readLock().lock();
         try {
-            Optional<String> refusal = unreadyReason();
-            if (refusal.isPresent()) {
-                throw new IngestBackpressureException(refusal.get(), RETRY);
-            }
-            return sink.push(tenant, batch);
+            PushResult result = requests.pushOnce(tenant, batch, this::append);
+            store.syncLog();
+            return new PushOutcome.Stored(result);
+        } catch (IngestBackpressureException e) {
+            return PushOutcome.of(e);
+        } catch (IOException e) {
+            return new PushOutcome.Stalled(logFailure(e).asUncertain());
         } finally {
             storing.readLock().unlock();
+        }
+    }
+
+    private PushResult append(TenantId tenant, SpanBatch batch) throws IngestBackpressureException {
+        Optional<String> refusal = refusal();
+        if (refusal.isPresent()) {
+            throw new IngestBackpressureException(refusal.get(), RETRY);
+        }
+        try {
+            store.awaitLogRoom();
+        } catch (IOException e) {
+            throw logFailure(e);
+        }
+        return sink.push(tenant, batch);
+    }
+
+    private static IngestBackpressureException logFailure(IOException cause) {
+        return new IngestBackpressureException(
+                "the log in the bucket cannot be written: " + cause.getMessage(), RETRY);
+    }
+
+    /**
+     * Whether this instance should store spans whose owner is stalled. If the bucket fails for all,
+     * that would only make a second copy; the owner recognises the client's retry instead.
+     */
+    boolean canStandIn() {
+        try {
+            store.proveLog();
+            return true;
+        } catch (IOException e) {
+            return false;
         }
     }
 
@@ -176,7 +257,7 @@ public final class Peer {
         if (heartbeats == 0 || overdue || times.hasPassed(times.renewal(), lastHeartbeatNanos)) {
             renew();
         }
-        membership.refresh();
+        readMembers();
         if (!announced) {
             announce();
         } else if (overdue) {
@@ -184,14 +265,25 @@ public final class Peer {
         }
     }
 
+    private void readMembers() throws IOException {
+        membership.refresh();
+        store.setMixedVersions(membership.hasOldMembers());
+    }
+
     private void reincarnate() throws IOException {
         LOG.warn(
                 "another instance has taken over the log of this one, which had missed its"
-                        + " heartbeats; joining again with a new log");
-        afterStoring(() -> announced = false);
-        Member old = self;
-        predecessors.add(old.id());
-        become(new Member(ids.get(), old.name(), old.address(), old.log(), old.version()));
+                        + " heartbeats or did not answer at {}; joining again with a new log",
+                self.address());
+        afterStoring(
+                () -> {
+                    announced = false;
+                    requests.forgetAll();
+                });
+        probes.replaced(self);
+        become(self.withId(ids.get()));
+        // A write that was under way may have created a deleted object again.
+        hasLeftovers = true;
     }
 
     private void renew() throws IOException {
@@ -206,13 +298,22 @@ public final class Peer {
     /** Starts to accept spans once no member can answer a query without asking this one. */
     private void announce() {
         List<Member> others = others();
+        Optional<Member> found =
+                roster().active().stream()
+                        .filter(other -> !other.equals(self))
+                        .filter(other -> other.address().equals(self.address()))
+                        .filter(probes::runsElsewhere)
+                        .findAny();
+        if (found.isPresent() && !found.equals(rival)) {
+            LOG.error("this instance is not ready: {}", describeRival(found.get()));
+        }
+        rival = found;
+        if (found.isPresent()) {
+            return;
+        }
         for (Member other : others) {
-            boolean sameDisk = other.name().equals(self.name());
-            // Fencing is safe even if the address is shared by mistake.
-            boolean replaced =
-                    other.log() == PeersConfig.Log.BUCKET && other.address().equals(self.address());
-            if (sameDisk || replaced) {
-                predecessors.add(other.id());
+            // A predecessor's host may be gone, and a call to it would hang.
+            if (other.name().equals(self.name()) || other.address().equals(self.address())) {
                 informed.add(other.id());
             }
         }
@@ -241,8 +342,8 @@ public final class Peer {
 
     /** Reads the member list now, because another member has joined or left. */
     public void refresh() throws IOException {
-        membership.refresh();
-        membership.settle();
+        readMembers();
+        membership.dropLeft();
     }
 
     /** Drops members that have left, and trims this instance's log. */
@@ -256,53 +357,22 @@ public final class Peer {
 
     /** Recovers the spans of members that have ended without leaving, and removes these members. */
     public void takeOverMissing() throws IOException {
-        IOException failure = null;
-        Roster roster = roster();
-        for (Roster.Entry entry : roster.entries()) {
-            try {
-                if (!leaving && isToBeRemoved(entry, roster)) {
-                    remove(entry.member());
-                }
-            } catch (IOException e) {
-                // One log that cannot be recovered must not hold up the others.
-                failure = new IOException(entry.member() + ": " + e.getMessage(), e);
-            }
+        if (leaving) {
+            return;
         }
-        if (failure != null) {
-            throw failure;
+        if (times.hasPassed(times.tick(), pingedNanos)
+                || others().stream().anyMatch(calls::isUnreachable)) {
+            pingedNanos = times.now();
+            probes.pingAll(self, others());
         }
-    }
-
-    private boolean isToBeRemoved(Roster.Entry entry, Roster roster) {
-        Member member = entry.member();
-        if (entry.state() == Roster.State.SELF || entry.state() == Roster.State.LEAVING) {
-            return false;
+        takeovers.run(self, announced, roster(), this::remove);
+        Set<UUID> members = roster().members().stream().map(Member::id).collect(Collectors.toSet());
+        store.retainTakeovers(members);
+        if (hasLeftovers || times.hasPassed(times.removal(), sweptNanos)) {
+            hasLeftovers = false;
+            sweptNanos = times.now();
+            store.deleteLeftovers(members);
         }
-        if (predecessors.contains(member.id())) {
-            // The spans of a local log are here now, so the others must know this member first.
-            return (announced || member.log() == PeersConfig.Log.BUCKET) && hasEnded(member);
-        }
-        if (member.log() == PeersConfig.Log.LOCAL) {
-            return entry.silence().compareTo(times.removal()) >= 0 && !answers(member);
-        }
-        // Members step in one after another, so that usually only one does the work.
-        Duration turn = times.outdated().multipliedBy(Math.max(0, roster.active().indexOf(self)));
-        return entry.silence().compareTo(times.timeout().plus(turn)) >= 0;
-    }
-
-    /**
-     * Checks a presumed predecessor: a machine cloned with its disk has the same name, but runs.
-     */
-    private boolean hasEnded(Member predecessor) {
-        if (!answers(predecessor)) {
-            return true;
-        }
-        predecessors.remove(predecessor.id());
-        LOG.warn(
-                "{} is running with the name or address of this instance. If live_store.wal.path"
-                        + " was copied, stop one of the two and delete peers/name in it",
-                predecessor);
-        return false;
     }
 
     /**
@@ -310,21 +380,21 @@ public final class Peer {
      * Calls all of them.
      */
     public boolean areAllRunning() {
-        return roster().doubt().isEmpty() && others().stream().allMatch(this::answers);
-    }
-
-    private boolean answers(Member member) {
-        return calls.refresh(member)
-                .exceptionally(_ -> Optional.empty())
-                .join()
-                .equals(Optional.of(member.id()));
+        return self != null && roster().doubt().isEmpty() && probes.pingAll(self, others());
     }
 
     private void remove(Member member) throws IOException {
+        // A member that has just left refuses connections, too.
+        readMembers();
+        if (leaving || !membership.isListed(member)) {
+            membership.dropLeft();
+            return;
+        }
         if (member.log() == PeersConfig.Log.BUCKET) {
             LOG.info("taking over the log of {}", member);
             store.takeOver(member.id());
-        } else if (!predecessors.contains(member.id())) {
+            hasLeftovers = true;
+        } else if (!member.name().equals(self.name())) {
             LOG.warn(
                     "removing {}, which has been missing for {} min. Spans that it had not flushed"
                             + " are absent from answers until it restarts with its disk;"
@@ -334,7 +404,10 @@ public final class Peer {
         }
         objects.delete(member.id());
         refresh();
-        inform(others());
+        List<Member> others = others();
+        if (inform(others).size() == others.size()) {
+            objects.deleteHandover(member.id());
+        }
     }
 
     /** Refuses further spans, which other members then take, and waits for those being stored. */
@@ -383,6 +456,9 @@ public final class Peer {
             Set<UUID> done = inform(uninformed);
             List<Member> active = roster().active();
             uninformed.removeIf(member -> done.contains(member.id()) || !active.contains(member));
+        }
+        if (uninformed.isEmpty()) {
+            objects.deleteHandover(self.id());
         }
     }
 }

@@ -1,31 +1,33 @@
 package io.tempo.core.peers;
 
-import io.tempo.core.ingest.IngestBackpressureException;
-import io.tempo.core.ingest.PushResult;
 import io.tempo.core.model.TenantId;
 
 import java.nio.ByteBuffer;
-import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /** Calls to other members. Each has a deadline, so its future always completes. Thread-safe. */
 public interface PeerCalls {
 
     /**
-     * Hands spans to a member, which {@linkplain Peer#accept stores} them itself.
+     * Hands spans to a member, which {@linkplain Peer#receive stores} them itself. No other process
+     * at its address does.
      *
      * @param request an OTLP export request; not modified
-     * @return fails with an {@link IngestBackpressureException} that says whether the spans may
-     *     have been stored
+     * @return never fails
      */
-    CompletableFuture<PushResult> push(Member member, TenantId tenant, ByteBuffer request);
+    CompletableFuture<PushOutcome> push(Member member, TenantId tenant, ByteBuffer request);
 
     /**
-     * Makes the process at a member's address {@linkplain Peer#refresh read the member list}.
+     * Asks whether a member runs.
      *
-     * @return the incarnation that has done so; empty if no process listens there. Fails if the
-     *     outcome is unknown
+     * @return false if its port refuses connections, or another incarnation answers there. Fails if
+     *     there is no answer
      */
-    CompletableFuture<Optional<UUID>> refresh(Member member);
+    CompletableFuture<Boolean> ping(Member member);
+
+    /** As {@link #ping}; the process first {@linkplain Peer#refresh reads the member list}. */
+    CompletableFuture<Boolean> refresh(Member member);
+
+    /** Whether the last call to a member has failed. */
+    boolean isUnreachable(Member member);
 }

@@ -1,6 +1,8 @@
 package io.tempo.core.peers;
 
 import java.io.IOException;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /** The spans that this instance holds, as its life cycle needs them. Thread-safe. */
@@ -18,6 +20,29 @@ public interface PeerStore {
     /** Asks the object store whether this incarnation was taken over; see {@link #isFenced}. */
     void checkFence() throws IOException;
 
+    /** Tells whether there are members of {@linkplain Member#isOld protocol 1}; at first, yes. */
+    void setMixedVersions(boolean mixed);
+
+    /** Why the log in the bucket cannot be written now; empty if it can, or if there is none. */
+    Optional<String> logProblem();
+
+    /**
+     * Waits until the log has room. Call it before storing spans.
+     *
+     * @throws IOException at once if the log is stalled
+     */
+    void awaitLogRoom() throws IOException;
+
+    /** Waits until all spans that were stored so far are durable. */
+    void syncLog() throws IOException;
+
+    /**
+     * Proves by a write that the log works.
+     *
+     * @throws IOException if it does not, or was stalled a short while ago
+     */
+    void proveLog() throws IOException;
+
     /** Deletes the part of the log in the bucket whose spans are in stored blocks. */
     void trimLog() throws IOException;
 
@@ -27,8 +52,15 @@ public interface PeerStore {
      */
     void takeOver(UUID incarnation) throws IOException;
 
+    /** Drops what failed takeovers have kept for a retry, except for these incarnations. */
+    void retainTakeovers(Set<UUID> members);
+
+    /** Deletes the logs that were taken over, and other objects of former members. */
+    void deleteLeftovers(Set<UUID> members) throws IOException;
+
     /**
-     * Stops taking spans and stores all in blocks. Queries are still answered afterwards.
+     * Stops taking spans and stores all in blocks, which a complete {@link Handover} then names.
+     * Queries are still answered afterwards.
      *
      * @return false if spans remain that are only in the log
      */

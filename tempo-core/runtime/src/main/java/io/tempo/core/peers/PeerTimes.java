@@ -1,6 +1,8 @@
 package io.tempo.core.peers;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
@@ -15,6 +17,14 @@ public record PeerTimes(Duration timeout, LongSupplier nanoTime) {
     /** Between two reads of the member list; 5 s by default. */
     public Duration tick() {
         return timeout.dividedBy(9);
+    }
+
+    /**
+     * A call that takes this long is followed by a ping, which may take as long again before the
+     * member counts as unreachable; 1.5 s by default, and never less.
+     */
+    public Duration patience() {
+        return Collections.max(List.of(timeout.dividedBy(30), Duration.ofMillis(1500)));
     }
 
     /** A member renews its object at the first tick after this time, so at every second tick. */

@@ -13,33 +13,41 @@ import io.tempo.core.otlp.SpanBatchParts;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 
 /**
  * Splits a request by trace id and hands each part to the member that owns its traces, chosen by
- * rendezvous hashing (Thaler and Ravishankar, 1998). If the owner certainly has not stored a part,
- * the next member in the order of each trace gets it. If the outcome is unknown, the request fails
- * and the client retries.
+ * {@link Rendezvous} hashing. If the owner certainly has not stored a part, the next member in the
+ * order of each trace gets it. If the owner is stalled and this instance is not, this one stores
+ * the part. If the outcome is unknown, the request fails and the client retries. Parts are never
+ * merged, so a retry has the same parts, which their owners recognise.
  *
  * <p>Routing only serves locality: queries and compaction join the parts of a trace wherever they
  * are. Cost: one hash per member for each run of spans of a trace, one copy of the spans, and a
  * second scan by the owner. Thread-safe.
  */
 public final class TraceRouter implements SpanSink {
-    private static final int STORED = -1;
     private static final Duration RETRY = Duration.ofSeconds(1);
 
     private final Peer peer;
     private final PeerCalls calls;
+    private final Executor localParts;
     private final Counter forwarded;
 
-    public TraceRouter(Peer peer, PeerCalls calls, MeterRegistry metrics) {
+    /**
+     * A router for an instance.
+     *
+     * @param localParts runs the blocking pushes to this instance, beside the calls to others
+     */
+    public TraceRouter(Peer peer, PeerCalls calls, Executor localParts, MeterRegistry metrics) {
+        this.localParts = localParts;
         this.peer = peer;
         this.calls = calls;
         this.forwarded =
@@ -53,147 +61,173 @@ public final class TraceRouter implements SpanSink {
         return new Request(tenant, batch).deliver();
     }
 
-    /** One request on its way to the owners. */
+    /**
+     * Some spans of a request, on their way to one member.
+     *
+     * @param number of these spans in {@link Request#partOfSpan}
+     * @param tried the members that have had these spans, including this one
+     */
+    private record Part(int number, int spans, int member, BitSet tried) {}
+
+    private record Finished(Part part, CompletableFuture<PushOutcome> outcome) {}
+
+    /** One request on its way to the owners. Other threads change only {@link #finished}. */
     private final class Request {
         private final TenantId tenant;
         private final SpanBatch batch;
         private final List<Member> members = peer.roster().active();
         private final int self = peer.self().map(members::indexOf).orElse(-1);
-        private final long[] keys =
-                members.stream().mapToLong(member -> mix(member.name().hashCode())).toArray();
-        private final boolean[] refused = new boolean[members.size()];
-
-        /** For each span, the index of its member in this round, or {@link #STORED}. */
-        private final int[] owners;
-
+        private final long[] keys = members.stream().mapToLong(Rendezvous::key).toArray();
+        private final int[] partOfSpan;
+        private final BlockingQueue<Finished> finished = new LinkedBlockingQueue<>();
         private final Map<String, PushResult.Refusal> refusals = new LinkedHashMap<>();
-        private IngestBackpressureException failure =
-                new IngestBackpressureException("the instance is starting", RETRY);
-        private int unstored;
+        private int partNumbers = 1;
+        private int running;
+        private boolean mayBeStored;
+        private IngestBackpressureException failure;
 
         Request(TenantId tenant, SpanBatch batch) {
             this.tenant = tenant;
             this.batch = batch;
-            this.owners = new int[batch.spanCount()];
-            this.unstored = batch.spanCount();
+            this.partOfSpan = new int[batch.spanCount()];
         }
 
         PushResult deliver() throws IngestBackpressureException {
-            while (unstored > 0) {
-                if (failure.mayBeStored() || !hasCandidates()) {
-                    throw unstored == batch.spanCount() ? failure : failure.asUncertain();
-                }
-                round();
+            if (members.isEmpty()) {
+                throw new IngestBackpressureException("the instance is starting", RETRY);
+            }
+            split(0, new BitSet());
+            while (running > 0) {
+                Finished next = takeFinished();
+                running--;
+                handle(next.part, next.outcome.join());
+            }
+            if (failure != null) {
+                throw mayBeStored ? failure.asUncertain() : failure;
             }
             return new PushResult(List.copyOf(refusals.values()));
         }
 
-        private boolean hasCandidates() {
-            for (boolean hasRefused : refused) {
-                if (!hasRefused) {
-                    return true;
-                }
-            }
-            return false;
-        }
-
-        private void round() {
-            int[] spans = assign();
-            List<CompletableFuture<PushResult>> results = new ArrayList<>();
-            for (int m = 0; m < spans.length; m++) {
-                boolean remote = spans[m] > 0 && m != self;
-                results.add(remote ? calls.push(members.get(m), tenant, part(m, spans[m])) : null);
-            }
-            // After the calls have begun, since this blocks.
-            if (self >= 0 && spans[self] > 0) {
-                results.set(self, storeHere(spans[self]));
-            }
-            for (int m = 0; m < spans.length; m++) {
-                if (spans[m] > 0) {
-                    await(m, spans[m], results.get(m));
-                }
+        private Finished takeFinished() throws IngestBackpressureException {
+            try {
+                return finished.take();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new IngestBackpressureException("interrupted", RETRY).asUncertain();
             }
         }
 
-        /** Gives each unstored span an owner; returns the number of spans of each member. */
-        private int[] assign() {
+        /** Divides the spans of a part among the members that have not had them, and sends them. */
+        private void split(int number, BitSet tried) {
+            int first = partNumbers;
+            partNumbers += members.size();
             int[] spans = new int[members.size()];
             long lastTrace = 0;
             int owner = -1;
-            for (int s = 0; s < owners.length; s++) {
-                if (owners[s] != STORED) {
+            for (int s = 0; s < partOfSpan.length; s++) {
+                if (partOfSpan[s] == number) {
                     long trace = batch.traceIdHigh(s) * 0x9e3779b97f4a7c15L + batch.traceIdLow(s);
                     if (owner < 0 || trace != lastTrace) {
-                        owner = owner(trace);
+                        owner = Rendezvous.owner(trace, keys, tried);
                         lastTrace = trace;
                     }
-                    owners[s] = owner;
+                    partOfSpan[s] = first + owner;
                     spans[owner]++;
                 }
             }
-            return spans;
-        }
-
-        private int owner(long trace) {
-            int best = -1;
-            long bestScore = 0;
-            for (int m = 0; m < keys.length; m++) {
-                long score = mix(trace ^ keys[m]);
-                if (!refused[m] && (best < 0 || score > bestScore)) {
-                    best = m;
-                    bestScore = score;
+            for (int m = 0; m < spans.length; m++) {
+                if (spans[m] > 0) {
+                    BitSet triedNow = (BitSet) tried.clone();
+                    triedNow.set(m);
+                    send(new Part(first + m, spans[m], m, triedNow));
                 }
             }
-            return best;
         }
 
-        private ByteBuffer part(int member, int spans) {
-            return spans == batch.spanCount()
+        private void send(Part part) {
+            ByteBuffer spans = encode(part);
+            if (part.member != self) {
+                watch(part, calls.push(members.get(part.member), tenant, spans));
+            } else if (part.spans == batch.spanCount()) {
+                watch(part, CompletableFuture.completedFuture(peer.accept(tenant, batch)));
+            } else {
+                watch(part, CompletableFuture.supplyAsync(() -> storeHere(spans), localParts));
+            }
+        }
+
+        private ByteBuffer encode(Part part) {
+            return part.spans == batch.spanCount()
                     ? ByteBuffer.wrap(batch.body(), batch.requestOffset(), batch.wireBytes())
-                    : ByteBuffer.wrap(SpanBatchParts.encode(batch, owners, member));
+                    : ByteBuffer.wrap(SpanBatchParts.encode(batch, partOfSpan, part.number));
         }
 
-        private CompletableFuture<PushResult> storeHere(int spans) {
+        private PushOutcome storeHere(ByteBuffer spans) {
             try {
-                SpanBatch part =
-                        spans == batch.spanCount()
-                                ? batch
-                                : OtlpScanner.scan(SpanBatchParts.encode(batch, owners, self));
-                return CompletableFuture.completedFuture(peer.accept(tenant, part));
-            } catch (IngestBackpressureException | OtlpException e) {
-                return CompletableFuture.failedFuture(e);
+                return peer.accept(
+                        tenant,
+                        OtlpScanner.scan(spans.array(), spans.arrayOffset() + spans.position(), spans.remaining()));
+            } catch (OtlpException e) {
+                throw new IllegalStateException("a part of a valid request is invalid", e);
             }
         }
 
-        private void await(int member, int spans, CompletableFuture<PushResult> result) {
-            try {
-                for (PushResult.Refusal r : result.join().refusals()) {
-                    // Its indexes would be those of a part, not of the request.
-                    var counted = new PushResult.Refusal(r.reason(), r.spans(), r.message());
-                    refusals.merge(r.reason(), counted, Request::sum);
+        @SuppressWarnings("FutureReturnValueIgnored") // The request's thread joins the outcome.
+        private void watch(Part part, CompletableFuture<PushOutcome> outcome) {
+            running++;
+            outcome.whenComplete((_, _) -> finished.add(new Finished(part, outcome)));
+        }
+
+        private void handle(Part part, PushOutcome outcome) {
+            mayBeStored |= !(outcome instanceof PushOutcome.Refused);
+            switch (outcome) {
+                case PushOutcome.Stored(PushResult result) -> stored(part, result);
+                case PushOutcome.Refused(var reason) -> {
+                    if (failure == null && part.tried.cardinality() < members.size()) {
+                        split(part.number, part.tried);
+                    } else {
+                        fail(reason);
+                    }
                 }
-            } catch (CompletionException e) {
-                if (!(e.getCause() instanceof IngestBackpressureException refusal)) {
-                    throw e;
+                case PushOutcome.Stalled(var reason) -> {
+                    if (failure == null && self >= 0 && !part.tried.get(self)) {
+                        standIn(part, reason);
+                    } else {
+                        fail(reason);
+                    }
                 }
-                refused[member] = true;
-                failure = failure.mayBeStored() ? failure : refusal;
-                return;
+                case PushOutcome.Unknown(var reason) -> fail(reason);
             }
-            Arrays.setAll(owners, s -> owners[s] == member ? STORED : owners[s]);
-            unstored -= spans;
-            forwarded.increment(member == self ? 0 : spans);
+        }
+
+        private void standIn(Part stalled, IngestBackpressureException reason) {
+            ByteBuffer spans = encode(stalled);
+            BitSet all = new BitSet();
+            all.set(0, members.size());
+            watch(
+                    new Part(stalled.number, stalled.spans, self, all),
+                    CompletableFuture.supplyAsync(
+                            () ->
+                                    peer.canStandIn()
+                                            ? storeHere(spans)
+                                            : new PushOutcome.Stalled(reason),
+                            localParts));
+        }
+
+        private void stored(Part part, PushResult result) {
+            for (PushResult.Refusal r : result.refusals()) {
+                // Its indexes would be those of a part, not of the request.
+                var counted = new PushResult.Refusal(r.reason(), r.spans(), r.message());
+                refusals.merge(r.reason(), counted, Request::sum);
+            }
+            forwarded.increment(part.member == self ? 0 : part.spans);
+        }
+
+        private void fail(IngestBackpressureException reason) {
+            failure = failure == null ? reason : failure;
         }
 
         private static PushResult.Refusal sum(PushResult.Refusal a, PushResult.Refusal b) {
             return new PushResult.Refusal(a.reason(), a.spans() + b.spans(), a.message());
         }
-    }
-
-    /** The finalizer of MurmurHash3. It must not change: versions run side by side in upgrades. */
-    private static long mix(long value) {
-        long h = (value ^ value >>> 33) * 0xff51afd7ed558ccdL;
-        h = (h ^ h >>> 33) * 0xc4ceb9fe1a85ec53L;
-        return h ^ h >>> 33;
     }
 }

@@ -13,7 +13,8 @@
  *   <li>A member accepts spans only after every other member has read its object, or after so long
  *       that a member that has not read it reports its own list as outdated.
  *   <li>A member's object is deleted only after all its spans are in stored blocks.
- *   <li>A member whose object is gone is still queried until the block list was polled afterwards.
+ *   <li>A member whose object is gone is still queried until the block list has its blocks: those
+ *       that its {@link io.tempo.core.peers.Handover} names, or else all that a later poll finds.
  * </ol>
  */
 package io.tempo.core.peers;

@@ -1,22 +1,22 @@
 package io.tempo.core.peers.remote;
 
+import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.UnsafeByteOperations;
 import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.client.UnprocessedRequestException;
 import com.linecorp.armeria.common.stream.ClosedStreamException;
 
 import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
 import io.netty.channel.ConnectTimeoutException;
 import io.tempo.core.ingest.IngestBackpressureException;
-import io.tempo.core.ingest.PushResult;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.PeerCalls;
+import io.tempo.core.peers.PushOutcome;
 import io.tempo.core.peerspb.Incarnation;
 import io.tempo.core.peerspb.PeersGrpc;
 import io.tempo.core.peerspb.PingRequest;
-import io.tempo.core.peerspb.PushReply;
+import io.tempo.core.peerspb.PushPartsRequest;
 import io.tempo.core.peerspb.PushRequest;
 import io.tempo.core.peerspb.RefreshRequest;
 import io.tempo.core.server.GrpcChannels;
@@ -29,44 +29,74 @@ import java.net.ConnectException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 
 /**
- * Calls other members. After a connection has failed, a member is {@linkplain #unreachable
- * unreachable} until it answers a ping, so that requests do not wait for it again and again.
- * Thread-safe.
+ * Calls other members. A call may take long while its member answers pings. After a connection or a
+ * ping has failed, the member is {@linkplain #unreachable unreachable} until it answers again, so
+ * that requests do not wait for it again and again. Thread-safe.
  */
 public final class PeerClient implements PeerCalls, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerClient.class);
 
     /** Longer than a member waits for its log in the bucket. */
-    private static final Duration PUSH_DEADLINE = Duration.ofSeconds(15);
+    private static final Duration PUSH_DEADLINE = Duration.ofSeconds(30);
 
-    private static final Duration DEADLINE = Duration.ofSeconds(5);
+    private static final Duration REFRESH_DEADLINE = Duration.ofSeconds(5);
     private static final Duration RETRY = Duration.ofSeconds(1);
     private static final long PING_PAUSE_MILLIS = 250;
 
-    private final GrpcChannels channels;
-    private final Map<Member, Link> links = new ConcurrentHashMap<>();
+    /** A late reply makes a member's clock seem behind, so the estimate falls only this fast. */
+    private static final long CLOCK_STEP_MILLIS = 10;
 
-    /** The stubs of one member, and why it is unreachable. */
-    private static final class Link {
+    private final GrpcChannels channels;
+    private final Duration patience;
+    private final Duration pushSpacing;
+    private final Map<Member, Link> links = new ConcurrentHashMap<>();
+    private volatile boolean closed;
+
+    /** What is known of the connection to one member. */
+    private final class Link {
         final Map<Class<?>, Object> stubs = new ConcurrentHashMap<>();
+        final PushBatches pushes;
+
+        /** Why it is unreachable; null if it is not. */
         volatile String problem;
+
+        /** Its last answer; null until the right incarnation has answered. */
+        volatile Incarnation answer;
+
+        /** Its clock minus this process's. */
+        volatile long clockOffsetMillis;
+
+        /** The last ping, which callers share while it runs. Guarded by this. */
+        CompletableFuture<Boolean> ping = CompletableFuture.completedFuture(false);
+
+        Link(Member member) {
+            pushes = new PushBatches(pushSpacing, parts -> send(member, parts));
+        }
     }
 
-    /** A client that closes the channels with itself. */
-    public PeerClient(GrpcChannels channels) {
+    /**
+     * A client that closes the channels with itself.
+     *
+     * @param patience {@link io.tempo.core.peers.PeerTimes#patience}
+     * @param pushSpacing how long spans may wait for others to share a call with
+     */
+    public PeerClient(GrpcChannels channels, Duration patience, Duration pushSpacing) {
         this.channels = channels;
+        this.patience = patience;
+        this.pushSpacing = pushSpacing;
     }
 
     /** The largest answer that a member may send, in bytes. */
@@ -94,7 +124,7 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
     }
 
     private Link link(Member member) {
-        return links.computeIfAbsent(member, _ -> new Link());
+        return links.computeIfAbsent(member, Link::new);
     }
 
     /** Forgets all other members, and stops pinging them. */
@@ -106,6 +136,18 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
     public Optional<String> unreachable(Member member) {
         Link link = links.get(member);
         return Optional.ofNullable(link == null ? null : link.problem);
+    }
+
+    @Override
+    public boolean isUnreachable(Member member) {
+        return unreachable(member).isPresent();
+    }
+
+    /** Whether a member has answered, and could use object storage when it last did. */
+    public boolean isHealthy(Member member) {
+        Link link = link(member);
+        Incarnation answer = link.answer;
+        return link.problem == null && answer != null && !answer.getStoreProblem();
     }
 
     /**
@@ -124,79 +166,203 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
                         ? "the connection was closed, or pings went unanswered"
                         : Objects.toString(root.getMessage(), root.getClass().getSimpleName())
                                 .replaceFirst("^\\w+\\(\\.\\.\\) failed.*: ", "");
+        markUnreachable(member, reason);
+        return reason;
+    }
+
+    private void markUnreachable(Member member, String reason) {
         Link link = link(member);
         boolean first;
         synchronized (link) {
             first = link.problem == null;
             link.problem = reason;
         }
-        if (first) {
+        if (first && !closed) {
             LOG.warn("{} is unreachable: {}", member, reason);
-            ping(member, link);
+            pingLater(member, link);
         }
-        return reason;
+    }
+
+    private void pingLater(Member member, Link link) {
+        CompletableFuture.delayedExecutor(PING_PAUSE_MILLIS, TimeUnit.MILLISECONDS)
+                .execute(() -> pingUntilReachable(member, link));
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The callback handles both outcomes.
-    private void ping(Member member, Link link) {
-        if (links.get(member) != link) {
+    private void pingUntilReachable(Member member, Link link) {
+        if (closed || links.get(member) != link) {
             return;
         }
         // A host name may resolve to another address by now.
         link.stubs.clear();
-        this.<Incarnation>call(
-                        member,
-                        DEADLINE,
-                        (stub, reply) -> stub.ping(PingRequest.getDefaultInstance(), reply))
+        ping(member)
                 .whenComplete(
-                        (answer, failure) -> {
-                            if (failure == null && answer.getId().equals(member.id().toString())) {
+                        (runs, failure) -> {
+                            if (failure == null && runs) {
                                 link.problem = null;
                                 LOG.info("{} is reachable again", member);
                             } else {
-                                CompletableFuture.delayedExecutor(
-                                                PING_PAUSE_MILLIS, TimeUnit.MILLISECONDS)
-                                        .execute(() -> ping(member, link));
+                                pingLater(member, link);
                             }
                         });
     }
 
     @Override
-    public CompletableFuture<PushResult> push(Member member, TenantId tenant, ByteBuffer spans) {
-        Optional<String> problem = unreachable(member);
-        if (problem.isPresent()) {
-            return CompletableFuture.failedFuture(refusal(member, problem.get()));
+    public CompletableFuture<Boolean> ping(Member member) {
+        Link link = link(member);
+        synchronized (link) {
+            if (link.ping.isDone()) {
+                link.ping =
+                        call(member, patience, stub -> stub.ping(PingRequest.getDefaultInstance()))
+                                .handle((answer, failure) -> pinged(member, answer, failure));
+            }
+            return link.ping;
+        }
+    }
+
+    private boolean pinged(Member member, Incarnation answer, Throwable failure) {
+        if (failure != null && isTimeout(failure)) {
+            markUnreachable(member, "no answer to a ping within " + patience.toMillis() + " ms");
+        } else if (failure != null) {
+            failed(member, failure);
+        }
+        return runs(member, answer, failure);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> refresh(Member member) {
+        return call(
+                        member,
+                        REFRESH_DEADLINE,
+                        stub -> stub.refresh(RefreshRequest.getDefaultInstance()))
+                .handle((answer, failure) -> runs(member, answer, failure));
+    }
+
+    private boolean runs(Member member, Incarnation answer, Throwable failure) {
+        if (failure == null) {
+            return answered(member, answer);
+        }
+        if (causedBy(failure, ConnectException.class)
+                && !causedBy(failure, ConnectTimeoutException.class)) {
+            return false;
+        }
+        throw new CompletionException(failure);
+    }
+
+    /** Records an answer from a member's address; returns whether it is the member's own. */
+    private boolean answered(Member member, Incarnation answer) {
+        if (!answer.getId().equals(member.id().toString())) {
+            markUnreachable(
+                    member,
+                    "another instance answers at its address; if both are running, set"
+                            + " peers.advertise_address");
+            return false;
+        }
+        Link link = link(member);
+        long offset = answer.getClockMillis() - PeerServer.clockMillis();
+        link.clockOffsetMillis =
+                link.answer == null
+                        ? offset
+                        : Math.max(offset, link.clockOffsetMillis - CLOCK_STEP_MILLIS);
+        link.answer = answer;
+        return true;
+    }
+
+    @Override
+    public CompletableFuture<PushOutcome> push(Member member, TenantId tenant, ByteBuffer spans) {
+        Link link = link(member);
+        String problem = link.problem;
+        if (problem != null) {
+            return CompletableFuture.completedFuture(
+                    new PushOutcome.Refused(refusal(member, problem)));
         }
         PushRequest request =
                 PushRequest.newBuilder()
                         .setTenant(tenant.value())
                         .setSpans(UnsafeByteOperations.unsafeWrap(spans))
                         .build();
-        return this.<PushReply>call(
-                        member, PUSH_DEADLINE, (stub, reply) -> stub.push(request, reply))
-                .handle((reply, failure) -> result(member, reply, failure));
+        if (!member.isOld()) {
+            return link.pushes.add(request);
+        }
+        if (link.answer == null) {
+            // An old member does not check whom spans are meant for. A failed ping sets a problem.
+            return ping(member)
+                    .exceptionally(_ -> false)
+                    .thenCompose(_ -> push(member, tenant, spans));
+        }
+        return watch(member, call(member, PUSH_DEADLINE, stub -> stub.push(request)))
+                .thenApply(reply -> PushCodec.decode(member, reply))
+                .exceptionally(failure -> pushFailed(member, failure));
     }
 
-    private PushResult result(Member member, PushReply reply, Throwable failure) {
-        if (failure != null) {
-            IngestBackpressureException refusal = refusal(member, failed(member, failure));
-            throw new CompletionException(wasNotServed(failure) ? refusal : refusal.asUncertain());
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback completes the parts' futures.
+    private void send(Member member, List<PushBatches.Part> parts) {
+        Link link = link(member);
+        PushPartsRequest.Builder request =
+                PushPartsRequest.newBuilder().setIncarnation(member.id().toString());
+        if (link.answer != null) {
+            request.setSentAtMillis(PeerServer.clockMillis() + link.clockOffsetMillis);
         }
-        if (reply.hasFailure()) {
-            IngestBackpressureException refusal =
-                    new IngestBackpressureException(
-                            member + ": " + reply.getFailure().getMessage(),
-                            Duration.ofMillis(reply.getFailure().getRetryAfterMillis()));
-            throw new CompletionException(
-                    reply.getFailure().getMayBeStored() ? refusal.asUncertain() : refusal);
+        parts.forEach(part -> request.addParts(part.request()));
+        watch(member, call(member, PUSH_DEADLINE, stub -> stub.pushParts(request.build())))
+                .thenAccept(
+                        reply -> {
+                            answered(member, reply.getIncarnation());
+                            for (int i = 0; i < parts.size(); i++) {
+                                PushOutcome outcome = PushCodec.decode(member, reply.getReplies(i));
+                                parts.get(i).outcome().complete(outcome);
+                            }
+                        })
+                .exceptionally(
+                        failure -> {
+                            PushOutcome outcome = pushFailed(member, failure);
+                            parts.forEach(part -> part.outcome().complete(outcome));
+                            return null;
+                        });
+    }
+
+    private PushOutcome pushFailed(Member member, Throwable failure) {
+        IngestBackpressureException reason = refusal(member, failed(member, failure));
+        if (wasNotServed(failure)) {
+            return new PushOutcome.Refused(reason);
         }
-        return new PushResult(
-                reply.getRefusalsList().stream()
-                        .map(
-                                r ->
-                                        new PushResult.Refusal(
-                                                r.getReason(), r.getSpans(), r.getMessage()))
-                        .toList());
+        return isTimeout(failure)
+                ? new PushOutcome.Stalled(reason.asUncertain())
+                : new PushOutcome.Unknown(reason.asUncertain());
+    }
+
+    /**
+     * Waits for a call for as long as its member answers pings.
+     *
+     * @return fails if the call does or the member hangs. Cancelling it cancels the call
+     */
+    public <T> CompletableFuture<T> watch(Member member, ListenableFuture<T> call) {
+        return watch(member, completable(call));
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The callbacks only complete the call.
+    private <T> CompletableFuture<T> watch(Member member, CompletableFuture<T> call) {
+        CompletableFuture<Boolean> timer =
+                new CompletableFuture<Boolean>()
+                        .completeOnTimeout(true, patience.toNanos(), TimeUnit.NANOSECONDS);
+        call.whenComplete((_, _) -> timer.cancel(false));
+        timer.thenComposeAsync(_ -> isUnreachable(member) ? timer : ping(member))
+                .whenComplete(
+                        (_, _) -> {
+                            if (!call.isDone()) {
+                                unreachable(member)
+                                        .map(TimeoutException::new)
+                                        .ifPresentOrElse(
+                                                call::completeExceptionally,
+                                                () -> watch(member, call));
+                            }
+                        });
+        return call;
+    }
+
+    private static boolean isTimeout(Throwable failure) {
+        return causedBy(failure, TimeoutException.class)
+                || Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED;
     }
 
     private static IngestBackpressureException refusal(Member member, String reason) {
@@ -215,59 +381,38 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         return failure != null && (type.isInstance(failure) || causedBy(failure.getCause(), type));
     }
 
-    @Override
-    public CompletableFuture<Optional<UUID>> refresh(Member member) {
-        return this.<Incarnation>call(
-                        member,
-                        DEADLINE,
-                        (stub, reply) -> stub.refresh(RefreshRequest.getDefaultInstance(), reply))
-                .handle(
-                        (answer, failure) -> {
-                            if (failure == null) {
-                                return Optional.of(answer.getId())
-                                        .filter(id -> !id.isEmpty())
-                                        .map(UUID::fromString);
-                            }
-                            if (causedBy(failure, ConnectException.class)
-                                    && !causedBy(failure, ConnectTimeoutException.class)) {
-                                return Optional.empty();
-                            }
-                            throw new CompletionException(failure);
-                        });
-    }
-
     private <T> CompletableFuture<T> call(
             Member member,
             Duration deadline,
-            BiConsumer<PeersGrpc.PeersStub, StreamObserver<T>> method) {
-        CompletableFuture<T> result = new CompletableFuture<>();
+            Function<PeersGrpc.PeersFutureStub, ListenableFuture<T>> method) {
         try {
-            method.accept(
-                    stub(member, PeersGrpc.PeersStub.class).withDeadlineAfter(deadline),
-                    new StreamObserver<>() {
-                        @Override
-                        public void onNext(T reply) {
-                            result.complete(reply);
-                        }
-
-                        @Override
-                        public void onError(Throwable failure) {
-                            result.completeExceptionally(failure);
-                        }
-
-                        @Override
-                        public void onCompleted() {
-                            result.completeExceptionally(new IOException("empty reply"));
-                        }
-                    });
+            var stub = stub(member, PeersGrpc.PeersFutureStub.class);
+            return completable(method.apply(stub.withDeadlineAfter(deadline)));
         } catch (IOException | RuntimeException e) {
-            result.completeExceptionally(UnprocessedRequestException.of(e));
+            return CompletableFuture.failedFuture(UnprocessedRequestException.of(e));
         }
+    }
+
+    /** A future of a call; completing it in any other way cancels the call. */
+    @SuppressWarnings("FutureReturnValueIgnored") // Cancelling does not fail.
+    private static <T> CompletableFuture<T> completable(ListenableFuture<T> call) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        call.addListener(
+                () -> {
+                    switch (call.state()) {
+                        case SUCCESS -> result.complete(call.resultNow());
+                        case FAILED -> result.completeExceptionally(call.exceptionNow());
+                        case CANCELLED, RUNNING -> result.cancel(false);
+                    }
+                },
+                Runnable::run);
+        result.whenComplete((_, _) -> call.cancel(true));
         return result;
     }
 
     @Override
     public void close() {
+        closed = true;
         links.clear();
         channels.close();
     }

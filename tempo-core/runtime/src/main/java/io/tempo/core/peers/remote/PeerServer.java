@@ -7,41 +7,52 @@ import com.linecorp.armeria.server.grpc.GrpcService;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.tempo.core.ingest.IngestBackpressureException;
-import io.tempo.core.ingest.PushResult;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.PushOutcome;
 import io.tempo.core.peerspb.Incarnation;
 import io.tempo.core.peerspb.PeersGrpc;
 import io.tempo.core.peerspb.PingRequest;
+import io.tempo.core.peerspb.PushPartsReply;
+import io.tempo.core.peerspb.PushPartsRequest;
 import io.tempo.core.peerspb.PushReply;
 import io.tempo.core.peerspb.PushRequest;
 import io.tempo.core.peerspb.RefreshRequest;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.storage.Concurrently;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
-/** Serves the calls of other members, each on a virtual thread. Thread-safe. */
+/** Serves the calls of other members, on virtual threads. Thread-safe. */
 public final class PeerServer extends PeersGrpc.PeersImplBase {
     private static final Logger LOG = LoggerFactory.getLogger(PeerServer.class);
     private static final Duration RETRY = Duration.ofSeconds(1);
 
     private final Peer peer;
     private final MemoryBudget bodies;
+    private final Duration patience;
 
     /**
      * A server for an instance.
      *
      * @param bodies memory for the spans of requests that are being stored
+     * @param patience {@link io.tempo.core.peers.PeerTimes#patience}
      */
-    public PeerServer(Peer peer, MemoryBudget bodies) {
+    public PeerServer(Peer peer, MemoryBudget bodies, Duration patience) {
+        this.patience = patience;
         this.peer = peer;
         this.bodies = bodies;
     }
@@ -66,42 +77,60 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
 
     @Override
     public void push(PushRequest request, StreamObserver<PushReply> caller) {
+        answer(caller, () -> PushCodec.encode(store(Optional.empty(), request)));
+    }
+
+    @Override
+    public void pushParts(PushPartsRequest request, StreamObserver<PushPartsReply> caller) {
         answer(caller, () -> store(request));
     }
 
-    private PushReply store(PushRequest request) throws OtlpException {
+    private PushPartsReply store(PushPartsRequest request) throws IOException {
+        Optional<UUID> incarnation = Optional.of(UUID.fromString(request.getIncarnation()));
+        boolean late =
+                request.hasSentAtMillis()
+                        && clockMillis() - request.getSentAtMillis() >= patience.toMillis();
+        PushReply[] replies = new PushReply[request.getPartsCount()];
+        // At the same time, so that all parts wait for the same write of the log.
+        Concurrently.forEach(
+                IntStream.range(0, replies.length).boxed().toList(),
+                replies.length,
+                i ->
+                        replies[i] =
+                                PushCodec.encode(
+                                        late
+                                                ? refusal("the call arrived too late")
+                                                : store(incarnation, request.getParts(i))));
+        return PushPartsReply.newBuilder()
+                .setIncarnation(incarnation())
+                .addAllReplies(Arrays.asList(replies))
+                .build();
+    }
+
+    private PushOutcome store(Optional<UUID> incarnation, PushRequest request) {
         int bytes = request.getSpans().size();
         if (!bodies.tryAcquire(bytes)) {
-            return failure(new IngestBackpressureException("no memory for the request", RETRY));
+            return refusal("no memory for the request");
         }
         try {
-            PushResult result =
-                    peer.accept(
-                            new TenantId(request.getTenant()),
-                            OtlpScanner.scan(request.getSpans().toByteArray()));
-            PushReply.Builder reply = PushReply.newBuilder();
-            for (PushResult.Refusal refusal : result.refusals()) {
-                reply.addRefusalsBuilder()
-                        .setReason(refusal.reason())
-                        .setSpans(refusal.spans())
-                        .setMessage(refusal.message());
-            }
-            return reply.build();
-        } catch (IngestBackpressureException e) {
-            return failure(e);
+            return peer.receive(
+                    incarnation,
+                    new TenantId(request.getTenant()),
+                    OtlpScanner.scan(request.getSpans().toByteArray()));
+        } catch (OtlpException e) {
+            return refusal("invalid spans: " + e.getMessage());
         } finally {
             bodies.release(bytes);
         }
     }
 
-    private static PushReply failure(IngestBackpressureException e) {
-        return PushReply.newBuilder()
-                .setFailure(
-                        PushReply.Failure.newBuilder()
-                                .setMessage(e.getMessage())
-                                .setRetryAfterMillis(e.retryAfter().toMillis())
-                                .setMayBeStored(e.mayBeStored()))
-                .build();
+    private static PushOutcome refusal(String reason) {
+        return new PushOutcome.Refused(new IngestBackpressureException(reason, RETRY));
+    }
+
+    /** The clock of {@code Incarnation.clock_millis}. */
+    static long clockMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
     @Override
@@ -122,6 +151,8 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
     private Incarnation incarnation() {
         return Incarnation.newBuilder()
                 .setId(peer.self().map(self -> self.id().toString()).orElse(""))
+                .setClockMillis(clockMillis())
+                .setStoreProblem(peer.storeProblem().isPresent())
                 .build();
     }
 
@@ -140,7 +171,7 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
         T reply;
         try {
             reply = work.call();
-        } catch (OtlpException | IllegalArgumentException e) {
+        } catch (IllegalArgumentException e) {
             caller.onError(Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException());
             return;
         } catch (IOException e) {

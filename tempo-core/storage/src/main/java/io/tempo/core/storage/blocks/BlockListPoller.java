@@ -2,8 +2,10 @@ package io.tempo.core.storage.blocks;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
+import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.tasks.PeriodicTask;
 
 import org.slf4j.Logger;
@@ -13,7 +15,9 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -139,6 +143,52 @@ public final class BlockListPoller implements AutoCloseable {
         poll();
         ages = ages.distrustingFailed();
         list.aged(ages);
+    }
+
+    /**
+     * Adds blocks that another process has published, without a poll and without waiting for one.
+     * Reads the meta of each block that the list lacks, and lists a tenant only if one of these is
+     * no longer live.
+     *
+     * @param blocks their ids and tenants
+     */
+    public void addPublished(Map<UUID, TenantId> blocks) throws IOException {
+        Map<TenantId, Set<UUID>> known = new HashMap<>();
+        List<UUID> unknown = new ArrayList<>();
+        blocks.forEach(
+                (id, tenant) -> {
+                    if (!known.computeIfAbsent(tenant, t -> list.blocks(t).ids()).contains(id)
+                            && !list.blocks(tenant).isReplaced(id)) {
+                        unknown.add(id);
+                    }
+                });
+        Set<TenantId> compacted = ConcurrentHashMap.newKeySet();
+        Concurrently.forEach(
+                unknown,
+                settings.concurrency(),
+                id -> {
+                    try {
+                        list.add(blocks.get(id), store.meta(blocks.get(id), id));
+                    } catch (NoSuchObjectException notLive) {
+                        compacted.add(blocks.get(id));
+                    }
+                });
+        Concurrently.forEach(compacted, settings.concurrency(), this::addListing);
+    }
+
+    /** Applies a listing as a change, so that a poll that began earlier does not undo it. */
+    private void addListing(TenantId tenant) throws IOException {
+        Set<UUID> before = list.blocks(tenant).ids();
+        TenantPoll.Result found = tenantPoll.list(tenant);
+        if (!found.damaged().isEmpty()) {
+            throw new IOException(found.damaged().getFirst());
+        }
+        TenantBlocks now = found.blocks();
+        List<BlockMeta> added =
+                now.live().stream().filter(meta -> !before.contains(meta.blockId())).toList();
+        before.removeAll(now.ids());
+        list.update(tenant, added, before, now.compacted(), before);
+        before.forEach(block -> store.forget(tenant, block));
     }
 
     private void pollTenants() throws IOException {

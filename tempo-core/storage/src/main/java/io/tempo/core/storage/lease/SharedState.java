@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -110,6 +111,23 @@ public final class SharedState {
     public Optional<String> currentHolder() throws IOException {
         StoredState now = read().content();
         return now.isHeld() ? Optional.of(now.holder()) : Optional.empty();
+    }
+
+    /**
+     * The holder that the object names.
+     *
+     * @param renewals grows for as long as it runs; empty in a folder, where it holds a lock
+     */
+    public record Holder(String name, OptionalLong renewals) {}
+
+    /** As {@link #currentHolder}, for a caller that watches whether the lease is renewed. */
+    public Optional<Holder> lastRenewal() throws IOException {
+        StoredState now = read().content();
+        OptionalLong renewals =
+                store.locks().isPresent()
+                        ? OptionalLong.empty()
+                        : OptionalLong.of(now.lease().path("renewals").asLong());
+        return now.isHeld() ? Optional.of(new Holder(now.holder(), renewals)) : Optional.empty();
     }
 
     /** The state as it is stored now, empty at first. */

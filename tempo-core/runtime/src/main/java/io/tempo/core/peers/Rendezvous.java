@@ -1,0 +1,38 @@
+package io.tempo.core.peers;
+
+import java.util.BitSet;
+
+/**
+ * Rendezvous hashing (Thaler and Ravishankar, 1998): an item belongs to the member with the highest
+ * hash of both, so a member that joins or leaves moves only its own items. The hashes must not
+ * change, since versions run side by side in upgrades.
+ */
+final class Rendezvous {
+    private Rendezvous() {}
+
+    /** A member's key, which stays the same as long as it keeps its disk. */
+    static long key(Member member) {
+        return mix(member.name().hashCode());
+    }
+
+    /** The index of the key that owns an item; -1 if all are excluded. */
+    static int owner(long item, long[] keys, BitSet excluded) {
+        int best = -1;
+        long bestScore = 0;
+        for (int m = 0; m < keys.length; m++) {
+            long score = mix(item ^ keys[m]);
+            if (!excluded.get(m) && (best < 0 || score > bestScore)) {
+                best = m;
+                bestScore = score;
+            }
+        }
+        return best;
+    }
+
+    /** The finalizer of MurmurHash3. */
+    private static long mix(long value) {
+        long h = (value ^ value >>> 33) * 0xff51afd7ed558ccdL;
+        h = (h ^ h >>> 33) * 0xc4ceb9fe1a85ec53L;
+        return h ^ h >>> 33;
+    }
+}
