@@ -43,8 +43,7 @@ final class TraceApi {
     /** Spans of an outline. */
     private static final int MAX_OUTLINE = 1_000_000;
 
-    private static final String UNREADABLE =
-            "A block could not be read, the trace may be incomplete: ";
+    private static final String UNREADABLE = "The trace may be incomplete: ";
 
     private static final String FILTERED =
             "Trace filtered, only a subset of spans matching the filter is returned";
@@ -87,6 +86,11 @@ final class TraceApi {
             }
             return HttpResponse.of(ResponseHeaders.of(HttpStatus.NOT_FOUND));
         }
+        return respond(ctx, caller, query, SpanFilter.ALL, answer, TraceBody.Version.V1);
+    }
+
+    /** What an answer lacks, for the header; spans that a filter has left out are not missing. */
+    private static List<String> missing(TraceQuery query, TraceAnswer answer) {
         List<String> missing = new ArrayList<>();
         if (answer.tooLarge()) {
             missing.add(tooLarge(query));
@@ -95,26 +99,35 @@ final class TraceApi {
             missing.add(TruncationMarks.SPANS_DISCARDED);
         }
         missing.addAll(answer.unreadable());
-        return respond(ctx, caller, query, SpanFilter.ALL, answer, TraceBody.Version.V1, missing);
+        return missing;
     }
 
-    /** API version 2: always 200. Fields next to the trace report missing data. */
+    private static List<String> missing(TraceByIDResponse response) {
+        return response.getStatus() == PartialStatus.PARTIAL
+                        && !response.getMessage().equals(FILTERED)
+                ? List.of(response.getMessage())
+                : List.of();
+    }
+
+    /** API version 2: always 200. The header and fields next to the trace report missing data. */
     HttpResponse v2(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
             throws Exception {
         Parameters parameters = new Parameters(ctx.queryParams());
         Caller caller = Caller.of(ctx, tenants);
         String id = ctx.pathParam(ID);
         if (LlmFormat.isAskedFor(request.headers())) {
-            return LlmFormat.response(LlmFormat.trace(v2(id, parameters, caller)), List.of());
+            TraceByIDResponse whole = v2(id, parameters, caller);
+            return LlmFormat.response(LlmFormat.trace(whole), missing(whole));
         }
         TraceQuery query = query(id, parameters, tenants);
         Optional<TraceFilter> filter = TraceFilter.parse(parameters);
         if (filter.filter(TraceFilter::keepsRelatives).isPresent()) {
-            return ResponseFormat.of(request.headers()).response(v2(id, parameters, caller));
+            TraceByIDResponse whole = v2(id, parameters, caller);
+            return ResponseFormat.of(request.headers()).response(whole, missing(whole));
         }
         SpanFilter wanted = filter.map(TraceFilter::filter).orElse(SpanFilter.ALL);
         TraceAnswer answer = find(caller, query, wanted);
-        return respond(ctx, caller, query, wanted, answer, TraceBody.Version.V2, List.of());
+        return respond(ctx, caller, query, wanted, answer, TraceBody.Version.V2);
     }
 
     private HttpResponse respond(
@@ -123,8 +136,8 @@ final class TraceApi {
             TraceQuery query,
             SpanFilter filter,
             TraceAnswer answer,
-            TraceBody.Version version,
-            List<String> missing) {
+            TraceBody.Version version) {
+        List<String> missing = missing(query, answer);
         ResponseFormat format = ResponseFormat.of(ctx.request().headers());
         if (answer.rest().isEmpty() && answer.trace().getSerializedSize() <= MAX_UNSTREAMED_BYTES) {
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -241,7 +254,7 @@ final class TraceApi {
         }
         ResponseFormat format = ResponseFormat.of(request.headers());
         return PieceWriter.response(
-                ResponseFormat.headers(format.type(), List.of()),
+                ResponseFormat.headers(format.type(), missing),
                 pieces -> {
                     switch (format) {
                         case JSON -> OutlineJson.write(found.outline(), missing, pieces);

@@ -19,6 +19,7 @@ public final class FrontendMetrics {
     private final AtomicInteger slots = new AtomicInteger();
     private final ConcurrentHashMap<String, AtomicInteger> queueLengths = new ConcurrentHashMap<>();
     private final Timer queueDuration;
+    private final Counter partialAnswers;
     private final DistributionSummary retries;
 
     /** Metrics in a registry. */
@@ -36,6 +37,10 @@ public final class FrontendMetrics {
                                 Duration.ofMillis(100),
                                 Duration.ofSeconds(1),
                                 Duration.ofSeconds(10))
+                        .register(registry);
+        this.partialAnswers =
+                Counter.builder("tempo_query_frontend_partial_answers_total")
+                        .description("Queries that could not read all blocks or recent data.")
                         .register(registry);
         this.retries =
                 DistributionSummary.builder("tempo_query_frontend_retries")
@@ -120,5 +125,6 @@ public final class FrontendMetrics {
                 .record(Duration.ofNanos(query.elapsedNanos()));
         queueDuration.record(Duration.ofNanos(query.queuedNanos()));
         retries.record(again);
+        partialAnswers.increment(work.unreadable().isEmpty() ? 0 : 1);
     }
 }

@@ -265,6 +265,12 @@ class PeersTest {
                 .isLessThan(answer.at("/metrics/totalJobs").asInt());
         assertThat(client.trace(new TraceId(0, 1), "").getStatus())
                 .isEqualTo(PartialStatus.PARTIAL);
+        for (String path : List.of("1", "1/outline", "1?q=%7B%7D&keep_hierarchy=true")) {
+            assertThat(client.get("/api/v2/traces/" + path).headers().firstValue("x-tempo-partial"))
+                    .hasValueSatisfying(header -> assertThat(header).contains("instance crashed"));
+        }
+        assertThat(client.get("/metrics").body())
+                .containsPattern("tempo_query_frontend_partial_answers_total [1-9]");
         JsonNode rate = client.json("/api/metrics/query_range?since=1m&q=%7B%7D%7Crate()");
         assertThat(rate.path("status").asText()).isEqualTo("PARTIAL");
         assertThat(rate.path("message").asText()).contains("instance crashed");
