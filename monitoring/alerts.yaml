@@ -165,3 +165,37 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot load the tokens file"
+      - alert: TempoAnswersPartial
+        expr: >-
+          sum by (job) (rate(tempo_query_frontend_partial_answers_total[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queries lack blocks or recent spans"
+      - alert: TempoPeerMissing
+        expr: >-
+          max by (job) (tempo_peers_members{state="missing"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "An instance is missing, so answers are partial"
+      - alert: TempoPeerLogFailing
+        expr: >-
+          rate(tempo_peers_log_failed_writes_total[5m]) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its log to the bucket"
+      - alert: TempoPeerTakeoverFailing
+        expr: >-
+          sum by (job) (rate(tempo_peers_failed_takeovers_total[5m])) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "The log of a dead instance cannot be recovered"
+      - alert: TempoPeerSpansLost
+        expr: >-
+          sum by (job) (increase(tempo_peers_log_lost_objects_total[1h])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A takeover could not recover all acknowledged spans"

@@ -1,5 +1,5 @@
 # For "promtool test rules": exactly these alerts fire on these series.
-rule_files: [../../../../../monitoring/alerts.yaml]
+rule_files: [../../../../../../monitoring/alerts.yaml]
 evaluation_interval: 1m
 tests:
   - interval: 1m
@@ -18,10 +18,19 @@ tests:
       - {series: 'tempo_ingest_group_partition_lag_seconds{job="t", instance="0", group="a"}', values: 5x180}
       - {series: 'tempo_block_builder_ticks_total{job="t", instance="2"}', values: 0x180}
       - {series: 'tempo_ingest_group_partition_lag_seconds{job="t", instance="2", group="b"}', values: 1000x180}
+      - {series: 'tempo_peers_members{job="t", instance="0", state="missing"}', values: 1x180}
+      - {series: 'tempo_peers_failed_takeovers_total{job="t", instance="0"}', values: 0+1x180}
+      - {series: 'tempo_peers_log_failed_writes_total{job="t", instance="0"}', values: 0x175 1x5}
+      - {series: 'tempo_peers_log_lost_objects_total{job="t", instance="0"}', values: 0x170 1x10}
+      - {series: 'tempo_query_frontend_partial_answers_total{job="t"}', values: 0+1x180}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 3h
         exp_samples:
+          - {labels: '{alertname="TempoAnswersPartial"}', value: 1}
+          - {labels: '{alertname="TempoPeerMissing"}', value: 1}
+          - {labels: '{alertname="TempoPeerTakeoverFailing"}', value: 1}
+          - {labels: '{alertname="TempoPeerSpansLost"}', value: 1}
           - {labels: '{alertname="TempoRetentionAboutToDelete"}', value: 1}
           - {labels: '{alertname="TempoRedactionBlocked"}', value: 1}
           - {labels: '{alertname="TempoAttributesTruncated"}', value: 1}

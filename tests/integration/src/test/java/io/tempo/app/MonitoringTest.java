@@ -47,6 +47,9 @@ final class MonitoringTest {
     private static final Path RESOURCES = Path.of("src", "test", "resources", "monitoring");
     private static final Pattern METRIC = Pattern.compile("\\b(tempo|tempodb|jvm|process)_\\w+");
 
+    /** Components over Kafka have no such series; {@code PeersTest} checks their names. */
+    private static final String PEERS = "tempo_peers_";
+
     /** Series that need a failure or a feature that this cluster does not have. */
     private static final Set<String> ABSENT =
             Set.of(
@@ -134,6 +137,7 @@ final class MonitoringTest {
                     .results()
                     .forEach(name -> expected.add(name.group()));
             expected.removeAll(ABSENT);
+            expected.removeIf(name -> name.startsWith(PEERS));
             Eventually.passes(
                     "all series are scraped",
                     () -> {
@@ -143,7 +147,8 @@ final class MonitoringTest {
                         assertThat(expected).isEmpty();
                     });
             for (String panel : panels()) {
-                Eventually.until(panel, () -> !prometheus.query(panel).isEmpty());
+                Eventually.until(
+                        panel, () -> !prometheus.query(panel).isEmpty() || panel.contains(PEERS));
             }
             // The last requests may not have been scraped yet, and a late scrape hides all series.
             Eventually.passes("the expected alerts fire", () -> checkAlerts(prometheus));

@@ -17,6 +17,7 @@ import io.tempo.core.tempopb.SearchMetrics;
 import io.tempo.core.tempopb.SearchRequest;
 import io.tempo.core.tempopb.SearchResponse;
 import io.tempo.core.tempopb.StreamingQuerierGrpc.StreamingQuerierBlockingStub;
+import io.tempo.core.testing.Checkout;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FixedPorts;
 import io.tempo.core.testing.Golden;
@@ -149,6 +150,7 @@ class PeersTest {
         send(0, side(false));
         send(1, side(true));
 
+        checkMetricsOfDashboardAndAlerts(clients.get(2));
         assertThat(clients.get(2).count("{ kind = client } > { kind = server }")).isEqualTo(TRACES);
         assertThat(clients.get(2).json("/api/search?limit=99&cursor=" + cursor).path("traces"))
                 .hasSize(TRACES);
@@ -171,6 +173,17 @@ class PeersTest {
                     assertThat(edge.matcher(pages).results().map(m -> m.group().split("} ", -1)[0]))
                             .doesNotHaveDuplicates();
                 });
+    }
+
+    private static void checkMetricsOfDashboardAndAlerts(TempoClient client) throws Exception {
+        Path alerts = Checkout.find("monitoring/alerts.yaml").orElseThrow();
+        String used =
+                Files.readString(alerts)
+                        + Files.readString(alerts.resolveSibling("dashboard.json"));
+        String metrics = client.get("/metrics").body();
+        assertThat(Pattern.compile("tempo_peers_\\w+").matcher(used).results())
+                .isNotEmpty()
+                .allSatisfy(name -> assertThat(metrics).containsPattern(name.group() + "[{ ]"));
     }
 
     @Test

@@ -165,7 +165,10 @@ public final class TraceRouter implements SpanSink {
             try {
                 return peer.accept(
                         tenant,
-                        OtlpScanner.scan(spans.array(), spans.arrayOffset() + spans.position(), spans.remaining()));
+                        OtlpScanner.scan(
+                                spans.array(),
+                                spans.arrayOffset() + spans.position(),
+                                spans.remaining()));
             } catch (OtlpException e) {
                 throw new IllegalStateException("a part of a valid request is invalid", e);
             }
