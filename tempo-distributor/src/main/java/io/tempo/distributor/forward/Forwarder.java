@@ -2,20 +2,18 @@ package io.tempo.distributor.forward;
 
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.ClientFactoryBuilder;
+import com.linecorp.armeria.client.Clients;
 import com.linecorp.armeria.client.Endpoint;
-import com.linecorp.armeria.client.WebClient;
-import com.linecorp.armeria.common.AggregatedHttpResponse;
-import com.linecorp.armeria.common.HttpHeaders;
-import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.client.grpc.protocol.UnaryGrpcClient;
+import com.linecorp.armeria.common.Scheme;
 import com.linecorp.armeria.common.SessionProtocol;
+import com.linecorp.armeria.common.grpc.GrpcSerializationFormats;
 
 import io.tempo.core.config.ForwarderConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.tls.ClientTls;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -34,7 +32,7 @@ final class Forwarder implements AutoCloseable {
     private final String name;
     private final ForwardFilter filter;
     private final ClientFactory connections;
-    private final Map<String, WebClient> endpoints = new LinkedHashMap<>();
+    private final Map<String, UnaryGrpcClient> endpoints = new LinkedHashMap<>();
 
     /**
      * @param key of its configuration, for errors
@@ -53,14 +51,15 @@ final class Forwarder implements AutoCloseable {
         }
         connections = connections(key, grpc.tls());
         SessionProtocol protocol = grpc.tls().insecure() ? SessionProtocol.H2C : SessionProtocol.H2;
+        Scheme scheme = Scheme.of(GrpcSerializationFormats.PROTO, protocol);
         addresses.forEach(
                 (address, endpoint) ->
                         endpoints.put(
                                 address,
-                                WebClient.builder(protocol, endpoint)
+                                Clients.builder(scheme, endpoint)
                                         .factory(connections)
                                         .responseTimeout(TIMEOUT)
-                                        .build()));
+                                        .build(UnaryGrpcClient.class)));
     }
 
     private static Endpoint endpoint(String key, String address) throws IOException {
@@ -99,30 +98,15 @@ final class Forwarder implements AutoCloseable {
         if (message.length == 0) {
             return;
         }
-        RequestHeaders headers =
-                RequestHeaders.builder(HttpMethod.POST, EXPORT)
-                        .add("content-type", "application/grpc")
-                        .add("te", "trailers")
-                        .add("x-scope-orgid", tenant.value())
-                        .build();
-        byte[] frame =
-                ByteBuffer.allocate(1 + Integer.BYTES + message.length)
-                        .put((byte) 0)
-                        .putInt(message.length)
-                        .put(message)
-                        .array();
-        Map<String, CompletableFuture<AggregatedHttpResponse>> calls = new LinkedHashMap<>();
-        endpoints.forEach(
-                (address, client) ->
-                        calls.put(address, client.execute(headers, frame).aggregate()));
+        Map<String, CompletableFuture<byte[]>> calls = new LinkedHashMap<>();
+        try (var _ = Clients.withHeader("x-scope-orgid", tenant.value())) {
+            endpoints.forEach((address, client) -> calls.put(address, client.execute(EXPORT, message)));
+        }
         List<String> failures = new ArrayList<>();
         calls.forEach(
                 (address, call) -> {
                     try {
-                        String refusal = refusal(call.join());
-                        if (refusal != null) {
-                            failures.add(address + " answered " + refusal);
-                        }
+                        call.join();
                     } catch (CompletionException e) {
                         failures.add(address + ": " + e.getCause());
                     }
@@ -130,19 +114,6 @@ final class Forwarder implements AutoCloseable {
         if (!failures.isEmpty()) {
             throw new IOException(String.join("; ", failures));
         }
-    }
-
-    /** Null if the call succeeded. */
-    private static String refusal(AggregatedHttpResponse response) {
-        HttpHeaders result =
-                response.trailers().isEmpty() ? response.headers() : response.trailers();
-        String status = result.get("grpc-status");
-        if (status == null) {
-            return "HTTP status " + response.status();
-        }
-        return status.equals("0")
-                ? null
-                : "gRPC status %s: %s".formatted(status, result.get("grpc-message", ""));
     }
 
     /** Does not wait for the connections to close, which takes seconds. */
