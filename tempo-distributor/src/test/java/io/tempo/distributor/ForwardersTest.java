@@ -9,6 +9,7 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.config.ForwarderConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.IngestBackpressureException;
+import io.tempo.core.ingest.PushResult;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
@@ -105,12 +106,60 @@ class ForwardersTest {
                     .extracting(Span.Event::getName)
                     .containsExactly("exception");
             assertThat(stored.spans()).isEqualTo(4);
+        }
+    }
 
-            destination.sink.full = true;
-            forwarders.push(TENANT, batch());
+    private static TestReceivers destination() throws IOException {
+        return new TestReceivers(
+                "distributor: {receivers: {otlp: {protocols: {grpc: {endpoint: '127.0.0.1:0'}}}}}");
+    }
+
+    /** Forwards one request, and waits for its outcome. */
+    private void forward(TestReceivers destination, SpanBatch batch) throws Exception {
+        String options =
+                "otlpgrpc: {endpoints: ['127.0.0.1:%d'], tls: {insecure: true}}"
+                        .formatted(destination.port("otlp.protocols.grpc"));
+        try (Forwarders forwarders = forwarders(options, 16 << 20)) {
+            forwarders.push(TENANT, batch);
             Eventually.until(
-                    "the refusal is counted",
-                    () -> count("tempo_distributor_forwarder_send_failures_total") == 1);
+                    "it is sent", () -> count("tempo_distributor_forwarder_sends_total") == 1);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 2", "false, 1"})
+    void onlyATemporaryRefusalIsRetriedOnce(boolean temporary, int attempts) throws Exception {
+        try (TestReceivers destination = destination()) {
+            destination.sink.full = true;
+            destination.limits = new IngestionLimits(1 << 20, temporary ? 1 << 20 : 1, true, 2048);
+            forward(destination, batch());
+            assertThat(destination.count("tempo_receiver_refused_spans")).isEqualTo(2 * attempts);
+            assertThat(count("tempo_distributor_forwarder_send_failures_total")).isOne();
+        }
+    }
+
+    @Test
+    void spansThatTheDestinationRejectsAreCounted() throws Exception {
+        try (TestReceivers destination = destination()) {
+            destination.sink.answer =
+                    new PushResult(List.of(new PushResult.Refusal("trace_too_large", 1, "")));
+            forward(destination, batch());
+            assertThat(count("tempo_distributor_forwarder_rejected_spans_total")).isOne();
+            assertThat(count("tempo_distributor_forwarder_send_failures_total")).isZero();
+        }
+    }
+
+    @Test
+    void aRequestAboveTheDefaultLimitOfGrpcIsSplit() throws Exception {
+        ScopeSpans.Builder spans = ScopeSpans.newBuilder();
+        for (int id = 1; id <= 5; id++) {
+            spans.addSpans(Requests.span(16, id).toBuilder().setName("x".repeat(1 << 20)));
+        }
+        try (TestReceivers destination = destination()) {
+            forward(destination, OtlpScanner.scan(Requests.of(spans).toByteArray()));
+            assertThat(destination.sink.pushes)
+                    .extracting(push -> push.batch().spanCount())
+                    .containsExactlyInAnyOrder(2, 3);
         }
     }
 

@@ -2,37 +2,32 @@ package io.tempo.distributor.forward;
 
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.ClientFactoryBuilder;
-import com.linecorp.armeria.client.Clients;
 import com.linecorp.armeria.client.Endpoint;
-import com.linecorp.armeria.client.grpc.protocol.UnaryGrpcClient;
-import com.linecorp.armeria.common.Scheme;
 import com.linecorp.armeria.common.SessionProtocol;
-import com.linecorp.armeria.common.grpc.GrpcSerializationFormats;
 
 import io.tempo.core.config.ForwarderConfig;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.OtlpScanner;
+import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.tls.ClientTls;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /** Filters requests, and exports them by OTLP/gRPC to each of some endpoints. Thread-safe. */
 final class Forwarder implements AutoCloseable {
 
-    private static final String EXPORT =
-            "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    /** The largest message that gRPC servers accept by default; OTLP/HTTP brings larger ones. */
+    private static final int MAX_MESSAGE_BYTES = 4 << 20;
 
     private final String name;
     private final ForwardFilter filter;
     private final ClientFactory connections;
-    private final Map<String, UnaryGrpcClient> endpoints = new LinkedHashMap<>();
+    private final List<OtlpExporter> exporters = new ArrayList<>();
 
     /**
      * @param key of its configuration, for errors
@@ -51,15 +46,9 @@ final class Forwarder implements AutoCloseable {
         }
         connections = connections(key, grpc.tls());
         SessionProtocol protocol = grpc.tls().insecure() ? SessionProtocol.H2C : SessionProtocol.H2;
-        Scheme scheme = Scheme.of(GrpcSerializationFormats.PROTO, protocol);
         addresses.forEach(
-                (address, endpoint) ->
-                        endpoints.put(
-                                address,
-                                Clients.builder(scheme, endpoint)
-                                        .factory(connections)
-                                        .responseTimeout(TIMEOUT)
-                                        .build(UnaryGrpcClient.class)));
+                (address, server) ->
+                        exporters.add(new OtlpExporter(address, protocol, server, connections)));
     }
 
     private static Endpoint endpoint(String key, String address) throws IOException {
@@ -88,31 +77,34 @@ final class Forwarder implements AutoCloseable {
         return name;
     }
 
-    /**
-     * Sends the filtered request to all endpoints, and waits for their answers.
-     *
-     * @throws IOException naming the endpoints that did not accept it
-     */
-    void forward(TenantId tenant, byte[] request) throws IOException {
-        byte[] message = filter.apply(request);
-        if (message.length == 0) {
-            return;
+    /** Sends the filtered request to all endpoints, and waits for their answers. */
+    Delivery forward(TenantId tenant, byte[] request) {
+        List<byte[]> messages = new ArrayList<>();
+        try {
+            split(filter.apply(request), messages);
+        } catch (IOException e) {
+            return Delivery.failure(e.getMessage());
         }
-        Map<String, CompletableFuture<byte[]>> calls = new LinkedHashMap<>();
-        try (var _ = Clients.withHeader("x-scope-orgid", tenant.value())) {
-            endpoints.forEach((address, client) -> calls.put(address, client.execute(EXPORT, message)));
+        List<CompletableFuture<Delivery>> calls = new ArrayList<>();
+        for (OtlpExporter exporter : exporters) {
+            messages.forEach(message -> calls.add(exporter.export(tenant, message)));
         }
-        List<String> failures = new ArrayList<>();
-        calls.forEach(
-                (address, call) -> {
-                    try {
-                        call.join();
-                    } catch (CompletionException e) {
-                        failures.add(address + ": " + e.getCause());
-                    }
-                });
-        if (!failures.isEmpty()) {
-            throw new IOException(String.join("; ", failures));
+        return calls.stream().map(CompletableFuture::join).reduce(Delivery.COMPLETE, Delivery::and);
+    }
+
+    /** Halves a request until its parts fit. A single span that does not is sent as it is. */
+    private static void split(byte[] request, List<byte[]> messages) throws IOException {
+        if (request.length > MAX_MESSAGE_BYTES) {
+            SpanBatch batch = OtlpScanner.scan(request);
+            int spans = batch.spanCount();
+            if (spans > 1) {
+                split(batch.encode(0, spans / 2), messages);
+                split(batch.encode(spans / 2, spans), messages);
+                return;
+            }
+        }
+        if (request.length > 0) {
+            messages.add(request);
         }
     }
 

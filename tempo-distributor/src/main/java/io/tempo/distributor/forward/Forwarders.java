@@ -131,6 +131,7 @@ public final class Forwarders implements SpanSink, AutoCloseable {
         private final Counter overflows;
         private final Counter sends;
         private final Counter sendFailures;
+        private final Counter rejectedSpans;
         private final ThreadPoolExecutor workers =
                 new ThreadPoolExecutor(
                         WORKERS,
@@ -150,6 +151,8 @@ public final class Forwarders implements SpanSink, AutoCloseable {
             sends = registry.counter("tempo_distributor_forwarder_sends_total", tags);
             sendFailures =
                     registry.counter("tempo_distributor_forwarder_send_failures_total", tags);
+            rejectedSpans =
+                    registry.counter("tempo_distributor_forwarder_rejected_spans_total", tags);
             Gauge.builder("tempo_distributor_queue_length", workers, w -> w.getQueue().size())
                     .tags(tags)
                     .register(registry);
@@ -171,9 +174,19 @@ public final class Forwarders implements SpanSink, AutoCloseable {
 
         private void send(byte[] request) {
             try {
-                target.forwarder.forward(key.tenant, request);
-            } catch (IOException e) {
-                drop(sendFailures, e.getMessage());
+                Delivery delivery = target.forwarder.forward(key.tenant, request);
+                String problems = String.join("; ", delivery.problems());
+                rejectedSpans.increment((double) delivery.rejectedSpans());
+                if (delivery.failed()) {
+                    drop(sendFailures, problems);
+                } else if (delivery.rejectedSpans() > 0) {
+                    warnings.warn(
+                            rejectedSpans,
+                            "forwarder {} lost spans of tenant {}: {}",
+                            key.forwarder,
+                            key.tenant,
+                            problems);
+                }
             } finally {
                 target.budget.release(request.length);
                 sends.increment();
