@@ -1,5 +1,8 @@
 package io.tempo.distributor.forward;
 
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.Scheduler;
+import com.github.benmanes.caffeine.cache.Ticker;
 import com.google.common.util.concurrent.Uninterruptibles;
 
 import io.micrometer.core.instrument.Counter;
@@ -21,7 +24,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -41,12 +43,18 @@ public final class Forwarders implements SpanSink, AutoCloseable {
     private static final int WORKERS = 2;
     private static final Duration STOP_TIME = Duration.ofSeconds(3);
 
+    /** Clients choose tenant ids, so a queue that gets no request for this long is released. */
+    static final Duration IDLE_TIME = Duration.ofMinutes(5);
+
+    /** An empty queue takes about 1 kB, so all of them take less than 1% of the heap. */
+    private static final long MAX_QUEUES = Runtime.getRuntime().maxMemory() >> 17;
+
     private record Target(Forwarder forwarder, MemoryBudget budget) {}
 
     private record QueueKey(TenantId tenant, String forwarder) {}
 
     private final Map<String, Target> targets = new HashMap<>();
-    private final Map<QueueKey, Queue> queues = new ConcurrentHashMap<>();
+    private final Map<QueueKey, Queue> queues;
     private final Warnings warnings = new Warnings(Forwarders.class);
     private final Function<TenantId, List<String>> namesOfTenant;
     private final SpanSink next;
@@ -66,6 +74,29 @@ public final class Forwarders implements SpanSink, AutoCloseable {
             long memoryBytes,
             MeterRegistry registry)
             throws IOException {
+        this(configs, namesOfTenant, next, memoryBytes, registry, Ticker.systemTicker());
+    }
+
+    Forwarders(
+            List<ForwarderConfig> configs,
+            Function<TenantId, List<String>> namesOfTenant,
+            SpanSink next,
+            long memoryBytes,
+            MeterRegistry registry,
+            Ticker clock)
+            throws IOException {
+        // A released queue still sends what it has; then its threads end.
+        this.queues =
+                Caffeine.newBuilder()
+                        .expireAfterAccess(IDLE_TIME)
+                        .maximumSize(MAX_QUEUES)
+                        .ticker(clock)
+                        .scheduler(Scheduler.systemScheduler())
+                        .executor(Runnable::run)
+                        .<QueueKey, Queue>evictionListener(
+                                (_, queue, _) -> registry.remove(queue.length))
+                        .build()
+                        .asMap();
         this.namesOfTenant = namesOfTenant;
         this.next = next;
         this.registry = registry;
@@ -127,6 +158,7 @@ public final class Forwarders implements SpanSink, AutoCloseable {
 
         private final QueueKey key;
         private final Target target;
+        private final Gauge length;
         private final Counter pushes;
         private final Counter overflows;
         private final Counter sends;
@@ -153,9 +185,13 @@ public final class Forwarders implements SpanSink, AutoCloseable {
                     registry.counter("tempo_distributor_forwarder_send_failures_total", tags);
             rejectedSpans =
                     registry.counter("tempo_distributor_forwarder_rejected_spans_total", tags);
-            Gauge.builder("tempo_distributor_queue_length", workers, w -> w.getQueue().size())
-                    .tags(tags)
-                    .register(registry);
+            length =
+                    Gauge.builder(
+                                    "tempo_distributor_queue_length",
+                                    workers,
+                                    w -> w.getQueue().size())
+                            .tags(tags)
+                            .register(registry);
         }
 
         void offer(byte[] request) {
