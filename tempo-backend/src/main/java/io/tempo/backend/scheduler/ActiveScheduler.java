@@ -44,7 +44,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Assigns jobs and takes their results while this process holds the lease. Thread-safe.
  *
- * <p>Assignments and commits are stored in the {@link Ledger} before they take effect.
+ * <p>A commit is stored in the {@link Ledger} before any block changes. An assignment that a crash
+ * loses costs only the job's work: the next lease holder refuses its result.
  */
 final class ActiveScheduler {
 
@@ -183,7 +184,7 @@ final class ActiveScheduler {
 
     private BlockJob begin(BlockJob job, String worker, UUID redaction) throws IOException {
         RunningJob running = RunningJob.of(job, worker, context.time().now(), redaction);
-        ledger.change(state -> state.with(running));
+        ledger.changeNowStoreLater(state -> state.with(running));
         heartbeatNanos.put(job.id(), context.time().nanos());
         context.metrics().created(running);
         LOG.debug("assigned to worker {}: {}", worker, running);
@@ -265,7 +266,7 @@ final class ActiveScheduler {
         return true;
     }
 
-    /** Stores a commit; empty if the job's result is unusable. */
+    /** Records a commit; empty if the job's result is unusable. */
     private Optional<Commit> begin(Commit commit) throws IOException {
         RunningJob job = commit.job();
         BlockMeta block = commit.block();
@@ -283,7 +284,7 @@ final class ActiveScheduler {
             }
         }
         if (job.redaction() == null) {
-            ledger.change(state -> state.committing(commit));
+            ledger.changeNowStoreLater(state -> state.committing(commit));
             redactions.replaced(job.inputs(), job.output());
             return Optional.of(commit);
         }
@@ -307,12 +308,14 @@ final class ActiveScheduler {
 
     /** Ends a job that has written nothing. */
     private void unchanged(RunningJob job, long found) throws IOException {
-        ledger.change(
-                state ->
-                        found == 0 || job.redaction() == null
-                                ? state.without(job)
-                                : state.without(job)
-                                        .with(job.redaction(), r -> withFound(r, job, found)));
+        if (found == 0 || job.redaction() == null) {
+            ledger.changeNowStoreLater(state -> state.without(job));
+        } else {
+            ledger.change(
+                    state ->
+                            state.without(job)
+                                    .with(job.redaction(), r -> withFound(r, job, found)));
+        }
         if (ledger.state().openRedactions().stream()
                 .anyMatch(r -> r.dryRun() && r.id().equals(job.redaction()))) {
             context.metrics().redacted(job.tenant(), true, found);
@@ -438,6 +441,9 @@ final class ActiveScheduler {
 
     /** Advances the open redactions. */
     void redact() throws IOException {
+        if (!ledger.state().openRedactions().isEmpty()) {
+            ledger.flush(); // they wait for the blocks of finished commits
+        }
         redactions.maintain();
     }
 

@@ -185,7 +185,13 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     private void takeOver(Lease lease) throws IOException {
         try {
-            active = new ActiveScheduler(new Ledger(lease), context, finished, local, refresh);
+            active =
+                    new ActiveScheduler(
+                            new Ledger(lease, context.store().objects().limitsRewrites()),
+                            context,
+                            finished,
+                            local,
+                            refresh);
             LOG.info(
                     "acquired the backend-scheduler lease; this process now runs compaction and"
                             + " retention");

@@ -6,12 +6,15 @@ import io.tempo.backend.scheduler.state.Commit;
 import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.RunningJob;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerState;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -27,6 +30,9 @@ final class Committer {
     private final ExpiredBlocks expired;
     private final BlockMarker marker;
 
+    /** The jobs of finished commits that are still in the ledger. */
+    private final Set<UUID> finished = new HashSet<>();
+
     Committer(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
         this.ledger = ledger;
         this.context = context;
@@ -40,11 +46,19 @@ final class Committer {
      * @return false if another thread just did
      * @throws IOException if a step failed; those before it are done
      */
-    synchronized boolean finish(Commit commit) throws IOException {
-        if (!ledger.state().commits().contains(commit)) {
+    boolean finish(Commit commit) throws IOException {
+        // Outside this object's lock, so that one write stores the commits of several workers.
+        ledger.flushUnless(stored -> stored.hasCommit(commit.job().id()));
+        return replaceInputs(commit);
+    }
+
+    private synchronized boolean replaceInputs(Commit commit) throws IOException {
+        RunningJob job = commit.job();
+        SchedulerState current = ledger.state();
+        finished.removeIf(id -> !current.hasCommit(id));
+        if (!current.hasCommit(job.id()) || finished.contains(job.id())) {
             return false;
         }
-        RunningJob job = commit.job();
         List<BlockMeta> added = List.of();
         if (commit.block() != null) {
             Optional<ExpiredBlocks.Expiry> expiry = expiry(job);
@@ -57,7 +71,10 @@ final class Committer {
             }
         }
         marker.replace(job.tenant(), job.inputs(), added);
-        ledger.change(state -> state.without(commit));
+        // Until that is stored the next lease holder would repeat these steps, so the new block
+        // must stay busy.
+        ledger.changeLater(state -> state.without(commit));
+        finished.add(job.id());
         return true;
     }
 

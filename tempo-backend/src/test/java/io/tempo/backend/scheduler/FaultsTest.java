@@ -31,16 +31,22 @@ class FaultsTest {
     @ParameterizedTest
     @EnumSource
     void nothingIsLostOrThereTwice(Fault fault) throws IOException {
-        int call = 1;
-        while (survives(fault, call)) {
-            call++;
+        for (boolean limitsRewrites : new boolean[] {false, true}) {
+            int call = 1;
+            while (survives(fault, call, limitsRewrites)) {
+                call++;
+            }
+            assertThat(call).isGreaterThan(10);
         }
-        assertThat(call).isGreaterThan(10);
     }
 
     /** False if there are fewer calls. */
-    private static boolean survives(Fault fault, int call) throws IOException {
+    private static boolean survives(Fault fault, int call, boolean limitsRewrites)
+            throws IOException {
         Simulation world = new Simulation();
+        if (limitsRewrites) {
+            world.objects.limitRewrites();
+        }
         world.block(1, 11);
         world.block(2, 12, 21);
         Simulation.Server server = world.new Server("first");

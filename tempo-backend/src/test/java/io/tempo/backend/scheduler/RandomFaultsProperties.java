@@ -32,8 +32,12 @@ class RandomFaultsProperties {
     private final List<Begun> begun = new ArrayList<>();
     private Random random;
 
-    @Property(tries = 6)
-    void queriesFindWhatWasReceived(@ForAll long seed) throws IOException {
+    @Property(tries = 10)
+    void queriesFindWhatWasReceived(@ForAll long seed, @ForAll boolean limitsRewrites)
+            throws IOException {
+        if (limitsRewrites) {
+            world.objects.limitRewrites();
+        }
         random = new Random(seed);
         for (int step = 0; step < 60; step++) {
             double failing = random.nextInt(4) == 0 ? 0.2 : 0;

@@ -4,27 +4,53 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.core.storage.lease.Lease;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** The scheduler's state, in which each change is stored before it takes effect. Thread-safe. */
+/**
+ * The scheduler's state. A {@linkplain #change change} is stored before it takes effect.
+ *
+ * <p>Some stores allow only one write a second to the state's object, for all workers together.
+ * There the frequent changes, those of jobs, are deferred, and each write stores all that have
+ * gathered. The next renewal of the lease stores them at the latest. Thread-safe.
+ */
 public final class Ledger {
 
+    private static final Logger LOG = LoggerFactory.getLogger(Ledger.class);
+
+    private record Deferred(UnaryOperator<SchedulerState> change, boolean isInEffect) {}
+
     private final Lease lease;
+    private final boolean defers;
+
+    /** Oldest first. Its lock also guards writes of {@link #state}, and is not held during I/O. */
+    private final List<Deferred> deferred = new ArrayList<>();
+
+    private volatile SchedulerState stored;
     private volatile SchedulerState state;
 
     /**
      * Loads the state of the previous lease holder.
      *
+     * @param defers whether the store limits the writes of an object
      * @throws IOException if it is malformed
      */
-    public Ledger(Lease lease) throws IOException {
+    public Ledger(Lease lease, boolean defers) throws IOException {
         this.lease = lease;
-        this.state = SchedulerStateJson.read(lease.state());
+        this.defers = defers;
+        this.stored = SchedulerStateJson.read(lease.state());
+        this.state = stored;
     }
 
+    /** The state in effect. */
     public SchedulerState state() {
         return state;
     }
@@ -41,21 +67,77 @@ public final class Ledger {
      * @throws IOException if it is not known whether the state was changed; the next {@linkplain
      *     #renew renewal} tells
      */
-    public synchronized void change(UnaryOperator<SchedulerState> change) throws IOException {
+    public void change(UnaryOperator<SchedulerState> change) throws IOException {
+        changeDocument(document -> apply(change, document));
+    }
+
+    private static void apply(UnaryOperator<SchedulerState> change, ObjectNode document) {
         try {
-            lease.update(
-                    stored -> {
-                        try {
-                            SchedulerState next = change.apply(SchedulerStateJson.read(stored));
-                            SchedulerStateJson.write(next, stored);
-                        } catch (IOException e) {
-                            throw new UncheckedIOException(e);
-                        }
-                    });
-        } catch (UncheckedIOException e) {
-            throw e.getCause();
+            SchedulerStateJson.write(change.apply(SchedulerStateJson.read(document)), document);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-        state = SchedulerStateJson.read(lease.state());
+    }
+
+    /**
+     * As {@link #change}, but it may take effect before it is stored.
+     *
+     * @param change one whose loss in a crash costs only work, and that can be applied twice
+     */
+    public void changeNowStoreLater(UnaryOperator<SchedulerState> change) throws IOException {
+        defer(new Deferred(change, /* isInEffect= */ true));
+    }
+
+    /**
+     * As {@link #change}, but it may be stored, and take effect, only with the next write.
+     *
+     * @param change one that can be applied twice
+     */
+    public void changeLater(UnaryOperator<SchedulerState> change) throws IOException {
+        defer(new Deferred(change, /* isInEffect= */ false));
+    }
+
+    private void defer(Deferred next) throws IOException {
+        if (!defers) {
+            change(next.change());
+            return;
+        }
+        check();
+        synchronized (deferred) {
+            deferred.add(next);
+            if (next.isInEffect()) {
+                state = next.change().apply(state);
+            }
+        }
+    }
+
+    /**
+     * Stores the deferred changes, unless the stored state already meets a condition. Callers that
+     * arrive during a write share the next one.
+     *
+     * @throws IOException as {@link #change}; the changes stay deferred
+     */
+    public synchronized void flushUnless(Predicate<SchedulerState> isStored) throws IOException {
+        if (!isStored.test(stored)) {
+            flush();
+        }
+    }
+
+    /**
+     * Stores the deferred changes, if there are any.
+     *
+     * @throws IOException as {@link #change}; the changes stay deferred
+     */
+    public synchronized void flush() throws IOException {
+        if (!deferredChanges().isEmpty()) {
+            changeDocument(_ -> {});
+        }
+    }
+
+    private List<Deferred> deferredChanges() {
+        synchronized (deferred) {
+            return List.copyOf(deferred);
+        }
     }
 
     /**
@@ -65,8 +147,36 @@ public final class Ledger {
      * @throws IOException as {@link #change(UnaryOperator)}
      */
     public synchronized void changeDocument(Consumer<ObjectNode> change) throws IOException {
-        lease.update(change);
-        state = SchedulerStateJson.read(lease.state());
+        List<Deferred> batch = deferredChanges();
+        try {
+            lease.update(
+                    document -> {
+                        if (!batch.isEmpty()) {
+                            apply(before -> after(batch, before), document);
+                        }
+                        change.accept(document);
+                    });
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+        reload(batch.size());
+    }
+
+    private static SchedulerState after(List<Deferred> changes, SchedulerState before) {
+        SchedulerState result = before;
+        for (Deferred next : changes) {
+            result = next.change().apply(result);
+        }
+        return result;
+    }
+
+    /** Takes the state from the lease, after the oldest deferred changes were written. */
+    private void reload(int written) throws IOException {
+        stored = SchedulerStateJson.read(lease.state());
+        synchronized (deferred) {
+            deferred.subList(0, written).clear();
+            state = after(deferred.stream().filter(Deferred::isInEffect).toList(), stored);
+        }
     }
 
     /**
@@ -75,8 +185,12 @@ public final class Ledger {
      * @throws IOException as {@link Lease#renew}
      */
     public synchronized void renew() throws IOException {
-        lease.renew();
-        state = SchedulerStateJson.read(lease.state());
+        if (deferredChanges().isEmpty()) {
+            lease.renew();
+            reload(0);
+        } else {
+            flush();
+        }
     }
 
     /**
@@ -88,8 +202,13 @@ public final class Ledger {
         lease.check();
     }
 
-    /** Releases the lease. */
+    /** Stores the deferred changes, and releases the lease. */
     public void close() {
+        try {
+            flush();
+        } catch (IOException e) {
+            LOG.warn("the next backend-scheduler may repeat the last jobs: {}", e.getMessage());
+        }
         lease.close();
     }
 }

@@ -104,25 +104,29 @@ public record SchedulerState(
         return excluded;
     }
 
+    /** With a job, unless it has got that far or further already. */
     public SchedulerState with(RunningJob job) {
-        return copy(with(jobs, job), commits, failures);
+        return job(job.id()).isPresent() || hasCommit(job.id())
+                ? this
+                : copy(with(jobs, job), commits, failures);
     }
 
     public SchedulerState without(RunningJob job) {
-        return copy(without(jobs, job::equals), commits, failures);
+        return copy(without(jobs, other -> other.id().equals(job.id())), commits, failures);
     }
 
     /** A job was done, and its blocks are to be replaced. */
     public SchedulerState committing(Commit commit) {
         Set<UUID> inputs = Set.copyOf(commit.job().inputs());
         return copy(
-                without(jobs, commit.job()::equals),
-                with(without(commits, commit::equals), commit),
+                without(commit.job()).jobs(),
+                with(without(commit).commits(), commit),
                 without(failures, failure -> inputs.contains(failure.block())));
     }
 
     public SchedulerState without(Commit commit) {
-        return copy(jobs, without(commits, commit::equals), failures);
+        UUID job = commit.job().id();
+        return copy(jobs, without(commits, other -> other.job().id().equals(job)), failures);
     }
 
     /** With these failures replacing earlier ones of the same blocks. */

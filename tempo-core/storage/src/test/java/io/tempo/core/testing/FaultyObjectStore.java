@@ -28,6 +28,7 @@ public final class FaultyObjectStore implements ObjectStore {
     }
 
     private final ObjectStore inner;
+    private volatile boolean limitsRewrites;
     private volatile Fault fault = (operation, key) -> {};
     private volatile Fault lateFault = (operation, key) -> {};
     private volatile boolean overlooksConditions;
@@ -162,6 +163,16 @@ public final class FaultyObjectStore implements ObjectStore {
         fault.check("rename", from);
         inner.rename(from, to);
         lateFault.check("rename", from);
+    }
+
+    /** From now on, says that it limits the writes of an object, as GCS does. None waits. */
+    public void limitRewrites() {
+        limitsRewrites = true;
+    }
+
+    @Override
+    public boolean limitsRewrites() {
+        return limitsRewrites;
     }
 
     @Override
