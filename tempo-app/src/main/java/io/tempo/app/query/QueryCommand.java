@@ -13,6 +13,8 @@ import picocli.CommandLine.Spec;
         subcommands = {
             SearchCommand.class,
             TraceCommand.class,
+            ErrorsCommand.class,
+            ChangesCommand.class,
             TagsCommand.class,
             ValuesCommand.class,
             MetricsCommand.class

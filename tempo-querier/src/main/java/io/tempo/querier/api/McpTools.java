@@ -1,21 +1,16 @@
 package io.tempo.querier.api;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.util.RawValue;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.common.QueryParamsBuilder;
 
-import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.search.DetailsHint;
-import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.api.diff.TraceComparison;
 import io.tempo.querier.api.mcp.Documents;
 import io.tempo.querier.api.mcp.Tool;
-import io.tempo.querier.frontend.TraceColumns;
 
 import java.time.Clock;
 import java.time.DateTimeException;
@@ -30,16 +25,19 @@ import java.util.Map;
 /** The query API as tools of a language model. Times are in RFC 3339. */
 final class McpTools {
 
-    private static final Duration DEFAULT_WINDOW = Duration.ofHours(1);
+    static final Duration DEFAULT_WINDOW = Duration.ofHours(1);
     private static final String QUERY = "query";
     private static final String START = "start";
     private static final String END = "end";
+    private static final String FEWER_SERIES =
+            "Narrow the filter, group by fewer attributes, or add | topk(10).";
 
     private final SearchApi search;
     private final MetricsApi metrics;
     private final TraceApi traces;
     private final TraceDiffApi differences;
     private final TagApi tags;
+    private final DiagnosisApi diagnosis;
     private final Clock clock;
 
     McpTools(
@@ -48,12 +46,14 @@ final class McpTools {
             TraceApi traces,
             TraceDiffApi differences,
             TagApi tags,
+            DiagnosisApi diagnosis,
             Clock clock) {
         this.search = search;
         this.metrics = metrics;
         this.traces = traces;
         this.differences = differences;
         this.tags = tags;
+        this.diagnosis = diagnosis;
         this.clock = clock;
     }
 
@@ -90,7 +90,8 @@ final class McpTools {
                                         metrics.instant(
                                                 metricsParameters(arguments),
                                                 caller,
-                                                PartialAnswers.unwanted()))));
+                                                PartialAnswers.unwanted()),
+                                        FEWER_SERIES)));
         tools.add(
                 new Tool<>(
                         "traceql-metrics-range",
@@ -102,14 +103,10 @@ final class McpTools {
                                         metrics.range(
                                                 metricsParameters(arguments),
                                                 caller,
-                                                PartialAnswers.unwanted()))));
-        tools.add(
-                new Tool<>(
-                        "get-trace",
-                        "Gives a whole trace by its id: all spans with their attributes, and the"
-                                + " cause if it failed.",
-                        List.of(Tool.Argument.required("trace_id", "up to 32 hexadecimal digits")),
-                        this::trace));
+                                                PartialAnswers.unwanted()),
+                                        FEWER_SERIES)));
+        tools.add(new McpTrace(traces).tool());
+        tools.addAll(new McpDiagnosis(diagnosis, clock).tools(start, end));
         tools.add(
                 new Tool<>(
                         "trace-diff",
@@ -154,7 +151,8 @@ final class McpTools {
                                         tags.namesV2(
                                                 parameters(arguments, "scope", "scope"),
                                                 caller,
-                                                PartialAnswers.unwanted()))));
+                                                PartialAnswers.unwanted()),
+                                        "Ask for one scope.")));
         tools.add(
                 new Tool<>(
                         "get-attribute-values",
@@ -181,8 +179,8 @@ final class McpTools {
                                                                                 "q"),
                                                                         caller,
                                                                         PartialAnswers.unwanted())
-                                                                .message())
-                                                .toString())));
+                                                                .message()),
+                                        "Narrow the values with filter-query.")));
         tools.add(
                 documents(
                         "docs-traceql",
@@ -209,8 +207,8 @@ final class McpTools {
                 QUERY, "TraceQL with a metrics function, such as { status = error } | rate()");
     }
 
-    private static Tool.Content json(String type, Reply<? extends Message> reply) {
-        return Tool.Content.json(type, ProtoJson.print(reply.message()));
+    private static Tool.Content json(String type, Reply<? extends Message> reply, String advice) {
+        return Tool.Content.json(type, JsonTrees.of(reply.message()), advice);
     }
 
     private Tool.Content search(Map<String, String> arguments, Caller caller)
@@ -231,7 +229,8 @@ final class McpTools {
         return json(
                 "search-results",
                 search.search(
-                        new Parameters(parameters.build()), caller, PartialAnswers.unwanted()));
+                        new Parameters(parameters.build()), caller, PartialAnswers.unwanted()),
+                "Narrow the query or the time range, or select fewer attributes.");
     }
 
     private Parameters metricsParameters(Map<String, String> arguments) throws ApiException {
@@ -245,7 +244,8 @@ final class McpTools {
                         .build());
     }
 
-    private static Instant time(Map<String, String> arguments, String name, Instant absent)
+    /** An argument in RFC 3339. */
+    static Instant time(Map<String, String> arguments, String name, Instant absent)
             throws ApiException {
         String text = arguments.get(name);
         if (text == null) {
@@ -266,26 +266,6 @@ final class McpTools {
                         + Parameters.quoted(text));
     }
 
-    private Tool.Content trace(Map<String, String> arguments, Caller caller)
-            throws ApiException, InterruptedException, OtlpException {
-        String id = arguments.get("trace_id");
-        TraceByIDResponse response = traces.v2(id, new Parameters(QueryParams.of()), caller);
-        if (response.getTrace().getResourceSpansCount() == 0) {
-            throw ApiException.badRequest(
-                    "there is no trace "
-                            + Parameters.quoted(id)
-                            + (response.getMessage().isEmpty()
-                                    ? ""
-                                    : ": " + response.getMessage()));
-        }
-        ObjectNode answer = LlmFormat.trace(response);
-        TraceColumns.detailsOf(response.getTrace().toByteArray())
-                .cause()
-                .ifPresent(
-                        cause -> answer.putRawValue("cause", new RawValue(ProtoJson.print(cause))));
-        return Tool.Content.json("trace", answer.toString());
-    }
-
     private static Tool.Argument sideTime(String name) {
         return Tool.Argument.optional(
                 name, "where to look for the trace; anywhere if left out (RFC 3339)");
@@ -297,13 +277,12 @@ final class McpTools {
                 arguments.getOrDefault("format", TraceComparison.Format.SUMMARY_AND_PATCH.word());
         return Tool.Content.json(
                 "trace-diff",
-                differences
-                        .diff(
-                                side(arguments, "base"),
-                                side(arguments, "compare"),
-                                TraceDiffApi.format(format),
-                                caller)
-                        .toString());
+                differences.diff(
+                        side(arguments, "base"),
+                        side(arguments, "compare"),
+                        TraceDiffApi.format(format),
+                        caller),
+                "Read single spans with the query of get-trace.");
     }
 
     private static TraceDiffApi.Side side(Map<String, String> arguments, String role)

@@ -37,6 +37,7 @@ public final class QueryApi implements AutoCloseable {
     private final TextApi text;
     private final TraceDiffApi differences;
     private final CauseApi causes;
+    private final DiagnosisApi diagnosis;
     private final Optional<McpApi> mcp;
     private final StreamingApi streaming;
 
@@ -60,12 +61,14 @@ public final class QueryApi implements AutoCloseable {
         this.text = new TextApi(search, tags, traces, config, clock);
         this.differences = new TraceDiffApi(traces);
         this.causes = new CauseApi(traces, frontend.maxWholeTraceBytes());
+        this.diagnosis = new DiagnosisApi(frontend, config, limits, clock);
         this.mcp =
                 config.mcpServer().enabled()
                         ? Optional.of(
                                 new McpApi(
                                         new McpTools(
-                                                search, metrics, traces, differences, tags, clock)))
+                                                search, metrics, traces, differences, tags,
+                                                diagnosis, clock)))
                         : Optional.empty();
         this.streaming =
                 new StreamingApi(
@@ -98,6 +101,9 @@ public final class QueryApi implements AutoCloseable {
                 traces::outline,
                 List.of(new FastGzip()));
         add(server, api + "/search", search::search);
+        add(server, api + "/errors", diagnosis::errors);
+        add(server, api + "/errors/{group}", diagnosis::impact);
+        add(server, api + "/changes", diagnosis::changes);
         add(server, api + "/query/explain", explain::explain);
         add(server, api + "/query/interpret", text::interpret);
         add(server, api + "/query/suggest", text::suggest);

@@ -157,6 +157,29 @@ public final class QueryFrontend {
                 : traces.subList(0, task.limits().traces());
     }
 
+    /**
+     * A sample of the traces that match, from only as much of the stored data as it takes.
+     *
+     * @param task a search in {@link TraceOrder#RANDOM} order
+     * @param maxDataShare above 0, at most 1
+     */
+    public SampleAnswer sample(QueryContext query, SearchTask task, double maxDataShare)
+            throws InterruptedException {
+        return answer(
+                query,
+                session ->
+                        new SampleRun(
+                                        session,
+                                        queue,
+                                        task,
+                                        config.search().concurrentJobs(),
+                                        attempts())
+                                .draw(
+                                        plan(session, task, 1),
+                                        maxDataShare,
+                                        new WholeTraces(session, traces, task)));
+    }
+
     /** The series of a metrics query. */
     public MetricsAnswer metrics(
             QueryContext query,

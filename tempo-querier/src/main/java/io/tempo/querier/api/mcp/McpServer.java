@@ -209,7 +209,8 @@ public final class McpServer<C> {
         result.putObject("serverInfo").put("name", "tempo").put("version", "0.1.0");
         result.put(
                 "instructions",
-                "Finds and measures traces. Look at the names and values of attributes before you"
+                "Finds and measures traces. To diagnose a problem, begin with get-errors or"
+                        + " get-changes. Look at the names and values of attributes before you"
                         + " write a query, and read docs-traceql for the language.");
         return result;
     }

@@ -1,5 +1,7 @@
 package io.tempo.querier.api.mcp;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
 import java.util.List;
 import java.util.Map;
 
@@ -65,8 +67,13 @@ public record Tool<C>(String name, String description, List<Argument> arguments,
      */
     public record Content(String type, String encoding, String text) {
 
-        public static Content json(String type, String text) {
-            return new Content(type, "json", text);
+        /**
+         * An answer in JSON, within the {@link AnswerLimit}.
+         *
+         * @param advice how to ask for what is left out
+         */
+        public static Content json(String type, ObjectNode answer, String advice) {
+            return new Content(type, "json", AnswerLimit.apply(answer, advice).toString());
         }
     }
 }

@@ -38,8 +38,8 @@ class McpServerTest {
                                             new Tool.Argument(
                                                     "tone", "how", false, List.of("warm", "cool"))),
                                     (arguments, caller) ->
-                                            Tool.Content.json(
-                                                    "greeting", caller + " greets " + arguments)),
+                                            new Tool.Content(
+                                                    "greeting", "json", caller + " greets " + arguments)),
                             new Tool<>(
                                     "fail",
                                     "Fails.",

@@ -1,0 +1,92 @@
+package io.tempo.app.query;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import io.tempo.app.client.ApiRequest;
+import io.tempo.app.terminal.Terminal;
+import io.tempo.app.terminal.TimeExpression;
+import io.tempo.app.terminal.TimeOptions;
+import io.tempo.app.terminal.TimeRange;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.io.PrintWriter;
+import java.time.Instant;
+
+/** {@code tempo query changes}. */
+@Command(
+        name = "changes",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = {
+            "Says which operations got slower, fail more, or are called more or less often.",
+            "The baseline is the time just before --start; with --baseline, the same time range."
+        })
+final class ChangesCommand extends ApiCommand {
+
+    @Parameters(
+            paramLabel = "QUERY",
+            arity = "0..1",
+            description = "only the traces that this TraceQL query finds")
+    private String query;
+
+    @Mixin private TimeOptions times;
+
+    @Option(
+            names = "--baseline",
+            paramLabel = "QUERY",
+            description = "compare with the traces of this query; '{ }' for all others")
+    private String baseline;
+
+    @Option(
+            names = "--baseline-start",
+            paramLabel = "TIME",
+            converter = TimeExpression.Converter.class,
+            description = "the start of the baseline's time range")
+    private TimeExpression baselineStart;
+
+    @Option(
+            names = "--baseline-end",
+            paramLabel = "TIME",
+            converter = TimeExpression.Converter.class,
+            description = "its end (default: --start)")
+    private TimeExpression baselineEnd;
+
+    @Option(names = "--tree", description = "also show the call tree of both sides")
+    private boolean tree;
+
+    @Override
+    ApiRequest request() {
+        TimeRange range = times.range();
+        ApiRequest request =
+                new ApiRequest("api", "changes")
+                        .with("q", TypedQuery.completed(query))
+                        .with(range)
+                        .with("baselineQ", TypedQuery.completed(baseline));
+        if (baselineStart == null) {
+            if (baselineEnd != null) {
+                throw wrong("--baseline-end needs --baseline-start");
+            }
+            return request;
+        }
+        Instant now = Instant.now();
+        long start = baselineStart.at(now).getEpochSecond();
+        long end =
+                baselineEnd == null ? range.startSeconds() : baselineEnd.at(now).getEpochSecond();
+        if (start >= end) {
+            throw wrong(
+                    "--baseline-start must be before "
+                            + (baselineEnd == null ? "--start" : "--baseline-end"));
+        }
+        return request.with("baselineStart", start).with("baselineEnd", end);
+    }
+
+    @Override
+    void show(JsonNode answer, Terminal terminal, PrintWriter out) {
+        ChangesText.print(answer, tree, terminal, out);
+        answer.path("warnings").forEach(warning -> warn(warning.asText()));
+    }
+}

@@ -1,0 +1,123 @@
+package io.tempo.app.query;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import io.tempo.app.terminal.Cells;
+import io.tempo.app.terminal.Quantity;
+import io.tempo.app.terminal.Table;
+import io.tempo.app.terminal.Terminal;
+
+import java.io.PrintWriter;
+import java.util.function.Function;
+
+/** The answer of {@code /api/changes} as a list of findings, and its call tree as a table. */
+final class ChangesText {
+
+    private static final int MAX_INDENT = 20;
+
+    private ChangesText() {}
+
+    static void print(JsonNode answer, boolean withTree, Terminal terminal, PrintWriter out) {
+        out.println("selected: " + side(answer.path("current")));
+        out.println("baseline: " + side(answer.path("baseline")));
+        out.println();
+        if (answer.path("findings").isEmpty()) {
+            out.println("no changes found");
+        }
+        int rank = 0;
+        for (JsonNode finding : answer.path("findings")) {
+            out.printf("%2d. %s%n", ++rank, plain(finding.path("text").asText(), terminal));
+            JsonNode example =
+                    finding.path(
+                            finding.path("example").isObject() ? "example" : "baselineExample");
+            out.println(
+                    Cells.clean(
+                            "    service %s, trace %s"
+                                    .formatted(
+                                            finding.path("service").asText(),
+                                            example.path("traceID").asText())));
+        }
+        printOmitted(answer.path("omittedFindings"), "smaller change", out);
+        if (withTree && !answer.path("tree").isEmpty()) {
+            out.println();
+            tree(answer.path("tree"), terminal).print(terminal, out);
+            printOmitted(answer.path("omittedNodes"), "shorter call", out);
+        }
+    }
+
+    private static void printOmitted(JsonNode count, String noun, PrintWriter out) {
+        if (count.asInt() > 0) {
+            out.println(Quantity.count(count.asInt(), noun) + " not shown");
+        }
+    }
+
+    private static String side(JsonNode side) {
+        JsonNode sample = side.path("sample");
+        String traces = Quantity.count(sample.path("traces").asLong(), "trace");
+        if (sample.path("traces").asLong() == 0) {
+            return traces;
+        }
+        return "%s, median %s, p95 %s, %s failed"
+                .formatted(
+                        sample.path("sampled").asBoolean()
+                                ? "a sample of "
+                                        + traces
+                                        + " of about "
+                                        + sample.path("total").asLong()
+                                : traces,
+                        duration(side.path("medianMs")),
+                        duration(side.path("p95Ms")),
+                        percent(side.path("failedShare")));
+    }
+
+    private static Table tree(JsonNode nodes, Terminal terminal) {
+        Table table =
+                new Table(
+                        new Table.Column("OPERATION", false, 20),
+                        new Table.Column("CALLS", true, 0),
+                        new Table.Column("SELF TIME", true, 0),
+                        new Table.Column("FAILED", true, 0));
+        for (JsonNode node : nodes) {
+            String peer = node.path("peer").asText();
+            String operation =
+                    " ".repeat(Math.min(MAX_INDENT, node.path("depth").asInt()))
+                            + node.path("service").asText()
+                            + " "
+                            + node.path("operation").asText()
+                            + (peer.isEmpty() ? "" : " → " + peer);
+            table.add(
+                    plain(operation, terminal),
+                    plain(
+                            both(node, "calls", calls -> Quantity.number(calls.asDouble())),
+                            terminal),
+                    plain(both(node, "selfMs", ChangesText::duration), terminal),
+                    plain(both(node, "errorShare", ChangesText::percent), terminal));
+        }
+        return table;
+    }
+
+    private static String both(JsonNode node, String field, Function<JsonNode, String> format) {
+        JsonNode before = node.path("baseline").path(field);
+        JsonNode after = node.path("current").path(field);
+        String first = before.isNumber() ? format.apply(before) : "-";
+        String second = after.isNumber() ? format.apply(after) : "-";
+        return first.equals(second) ? first : first + " → " + second;
+    }
+
+    private static String duration(JsonNode millis) {
+        return Quantity.duration(Math.round(millis.asDouble() * 1e6));
+    }
+
+    /** A share from 0 to 1; "-" if it is absent. */
+    static String percent(JsonNode share) {
+        if (!share.isNumber()) {
+            return "-";
+        }
+        double percent = 100 * share.asDouble();
+        return percent > 0 && percent < 1 ? "<1%" : Math.round(percent) + "%";
+    }
+
+    private static String plain(String text, Terminal terminal) {
+        return Cells.clean(terminal.unicode() ? text : text.replace("→", "->").replace('−', '-'));
+    }
+}

@@ -1,0 +1,135 @@
+package io.tempo.app.query;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import io.tempo.app.client.ApiRequest;
+import io.tempo.app.terminal.Cells;
+import io.tempo.app.terminal.Quantity;
+import io.tempo.app.terminal.Table;
+import io.tempo.app.terminal.Terminal;
+import io.tempo.app.terminal.TimeOptions;
+import io.tempo.app.terminal.Times;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.io.PrintWriter;
+
+/** {@code tempo query errors}. */
+@Command(
+        name = "errors",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = "Groups errors by where and how they began, and says who is hit.")
+final class ErrorsCommand extends ApiCommand {
+
+    @Parameters(
+            paramLabel = "QUERY",
+            arity = "0..1",
+            description = "only the traces that this TraceQL query finds")
+    private String query;
+
+    @Mixin private TimeOptions times;
+
+    @Option(names = "--group", paramLabel = "ID", description = "show who is hit by this group")
+    private String group;
+
+    @Override
+    ApiRequest request() {
+        if (group != null && !group.matches("[0-9a-f]{16}")) {
+            throw wrong("--group takes the 16 hex digits of a group: got " + Cells.clean(group));
+        }
+        return (group == null
+                        ? new ApiRequest("api", "errors")
+                        : new ApiRequest("api", "errors", group))
+                .with("q", TypedQuery.completed(query))
+                .with(times.range());
+    }
+
+    @Override
+    void show(JsonNode answer, Terminal terminal, PrintWriter out) {
+        if (group == null) {
+            showGroups(answer, terminal, out);
+        } else {
+            showImpact(answer, terminal, out);
+        }
+        answer.path("warnings").forEach(warning -> warn(warning.asText()));
+    }
+
+    private static void showGroups(JsonNode answer, Terminal terminal, PrintWriter out) {
+        if (answer.path("groups").isEmpty()) {
+            out.println("no errors found");
+            return;
+        }
+        Table table =
+                new Table(
+                        new Table.Column("GROUP", false, 0),
+                        new Table.Column("FAILED", true, 0),
+                        new Table.Column("HANDLED", true, 0),
+                        new Table.Column("LAST", false, 0),
+                        new Table.Column("MOSTLY IN", false, 12));
+        for (JsonNode group : answer.path("groups")) {
+            table.add(
+                    group.path("id").asText(),
+                    group.path("failed").asText(),
+                    group.path("handled").asText(),
+                    Times.seconds(group.path("lastUnixMs").asLong() * 1_000_000, terminal.zone()),
+                    group.at("/roots/0/operation").asText());
+            table.addLine("  " + error(group));
+        }
+        table.print(terminal, out);
+        out.printf(
+                "%n%s failed, %d had only handled errors%n",
+                Quantity.count(answer.path("failedRequests").asLong(), "request"),
+                answer.path("handledRequests").asLong());
+        if (answer.at("/sample/sampled").asBoolean()) {
+            out.printf(
+                    "estimated from a sample of %d traces%n", answer.at("/sample/traces").asInt());
+        }
+        if (answer.path("omittedGroups").asInt() > 0) {
+            out.println(
+                    Quantity.count(answer.path("omittedGroups").asInt(), "rarer group")
+                            + " not shown");
+        }
+    }
+
+    private static void showImpact(JsonNode answer, Terminal terminal, PrintWriter out) {
+        out.println(Cells.clean(error(answer.path("group"))));
+        out.println(Cells.clean(answer.path("text").asText()));
+        out.println(
+                "newest: trace " + Cells.clean(answer.at("/group/examples/0/traceID").asText()));
+        if (answer.path("fields").isEmpty()) {
+            return;
+        }
+        Table table =
+                new Table(
+                        new Table.Column("FIELD", false, 12),
+                        new Table.Column("SERVICE", false, 8),
+                        new Table.Column("VALUES", true, 0),
+                        new Table.Column("TOP VALUE", false, 12),
+                        new Table.Column("SHARE", true, 0),
+                        new Table.Column("OTHERS", true, 0));
+        for (JsonNode field : answer.path("fields")) {
+            table.add(
+                    field.path("key").asText(),
+                    field.path("service").asText(),
+                    field.path("distinct").asText(),
+                    field.at("/values/0/value").asText(),
+                    ChangesText.percent(field.at("/values/0/share")),
+                    ChangesText.percent(field.at("/values/0/othersShare")));
+        }
+        out.println();
+        table.print(terminal, out);
+    }
+
+    private static String error(JsonNode group) {
+        return CauseText.error(
+                group.path("service").asText(),
+                group.path("operation").asText(),
+                group.path("exceptionType").asText(),
+                group.path("message").asText(),
+                group.path("peer").asText());
+    }
+}

@@ -1,0 +1,159 @@
+package io.tempo.querier.api;
+
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.QueryParams;
+import com.linecorp.armeria.common.QueryParamsBuilder;
+import com.linecorp.armeria.server.ServiceRequestContext;
+
+import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.traceql.TraceQlException;
+import io.tempo.querier.diagnosis.ChangeReport;
+import io.tempo.querier.diagnosis.Changes;
+import io.tempo.querier.diagnosis.ErrorGroups;
+import io.tempo.querier.diagnosis.ErrorImpact;
+import io.tempo.querier.diagnosis.ErrorReport;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.frontend.Caller;
+import io.tempo.querier.frontend.QueryFrontend;
+
+import java.time.Clock;
+import java.util.List;
+import java.util.function.Function;
+
+/** {@code /api/errors} and {@code /api/changes}. */
+final class DiagnosisApi {
+
+    private static final int DEFAULT_STEPS = 60;
+    private static final int MAX_STEPS = 1000;
+
+    private final QueryFrontend frontend;
+    private final QueryFrontendConfig config;
+    private final Function<TenantId, QueryLimits> limits;
+    private final Clock clock;
+
+    DiagnosisApi(
+            QueryFrontend frontend,
+            QueryFrontendConfig config,
+            Function<TenantId, QueryLimits> limits,
+            Clock clock) {
+        this.frontend = frontend;
+        this.config = config;
+        this.limits = limits;
+        this.clock = clock;
+    }
+
+    HttpResponse errors(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
+            throws Exception {
+        return response(errors(new Parameters(ctx.queryParams()), Caller.of(ctx, tenants)));
+    }
+
+    HttpResponse impact(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
+            throws Exception {
+        Parameters parameters = new Parameters(ctx.queryParams());
+        return response(impact(ctx.pathParam("group"), parameters, Caller.of(ctx, tenants)));
+    }
+
+    HttpResponse changes(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
+            throws Exception {
+        return response(changes(new Parameters(ctx.queryParams()), Caller.of(ctx, tenants)));
+    }
+
+    ErrorReport errors(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        Selection selection = selection(parameters, caller);
+        long step = stepSeconds(parameters, selection);
+        return ErrorGroups.find(source(caller), selection).report(step);
+    }
+
+    ErrorImpact impact(String group, Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        Selection selection = selection(parameters, caller);
+        long step = stepSeconds(parameters, selection);
+        return ErrorGroups.find(source(caller), selection)
+                .impact(group, step)
+                .orElseThrow(
+                        () ->
+                                new ApiException(
+                                        HttpStatus.NOT_FOUND,
+                                        "there is no group of errors "
+                                                + Parameters.quoted(group)
+                                                + " in these traces: use the query and the time"
+                                                + " range that listed it"));
+    }
+
+    ChangeReport changes(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        Selection current = selection(parameters, caller);
+        return Changes.between(source(caller), current, baseline(parameters, current, caller));
+    }
+
+    private static HttpResponse response(Record answer) {
+        return ResponseFormat.JSON.response(
+                HttpData.ofUtf8(JsonTrees.of(answer).toString()), List.of());
+    }
+
+    private FrontendTraces source(Caller caller) {
+        return new FrontendTraces(frontend, config, caller);
+    }
+
+    /** Query and time range are read and limited as those of a search. */
+    private Selection selection(Parameters parameters, Caller caller) throws ApiException {
+        QueryParamsBuilder search = QueryParams.builder();
+        for (String name : List.of("q", "start", "end", "since")) {
+            parameters.text(name).ifPresent(value -> search.add(name, value));
+        }
+        SearchParameters parsed =
+                SearchParameters.parse(
+                        new Parameters(search.build()),
+                        config,
+                        limits.apply(caller.first()).maxSearchDuration(),
+                        clock.instant());
+        return Selection.of(
+                parsed.query().orElse(""),
+                parsed.window().startSeconds(),
+                parsed.window().endSeconds());
+    }
+
+    /** By default the time before; with a query of its own, the same time. */
+    private Selection baseline(Parameters parameters, Selection current, Caller caller)
+            throws ApiException {
+        QueryParamsBuilder own = QueryParams.builder();
+        parameters.text("baselineQ").ifPresent(query -> own.add("q", query));
+        parameters.text("baselineStart").ifPresent(start -> own.add("start", start));
+        parameters.text("baselineEnd").ifPresent(end -> own.add("end", end));
+        Selection given;
+        try {
+            given = selection(new Parameters(own.build()), caller);
+        } catch (ApiException e) {
+            throw new ApiException(e.status(), "baseline: " + e.getMessage());
+        } catch (TraceQlException e) {
+            throw ApiException.badRequest("baseline: invalid TraceQL query: " + e.getMessage());
+        }
+        String query = own.contains("q") ? given.query() : current.query();
+        if (own.contains("start")) {
+            return new Selection(query, given.startSeconds(), given.endSeconds());
+        }
+        long start = current.startSeconds();
+        long end = current.endSeconds();
+        return own.contains("q")
+                ? new Selection(query, start, end)
+                : new Selection(query, Math.max(0, 2 * start - end - 1), Math.max(0, start - 1));
+    }
+
+    private static long stepSeconds(Parameters parameters, Selection selection)
+            throws ApiException {
+        long range = Math.max(1, selection.endSeconds() - selection.startSeconds());
+        boolean isNumber = parameters.text("step").orElse("").chars().allMatch(Character::isDigit);
+        long step =
+                isNumber
+                        ? parameters.number("step", Integer.MAX_VALUE, 0)
+                        : parameters.duration("step").orElseThrow().toSeconds();
+        return step <= 0
+                ? Math.ceilDiv(range, DEFAULT_STEPS)
+                : Math.max(step, Math.ceilDiv(range, MAX_STEPS));
+    }
+}

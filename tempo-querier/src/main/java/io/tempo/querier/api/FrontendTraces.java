@@ -1,0 +1,84 @@
+package io.tempo.querier.api;
+
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.model.TraceId;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.TraceSource;
+import io.tempo.querier.frontend.Caller;
+import io.tempo.querier.frontend.Explanation;
+import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.QueryContext;
+import io.tempo.querier.frontend.QueryFrontend;
+import io.tempo.querier.frontend.SampleAnswer;
+import io.tempo.querier.frontend.SearchAnswer;
+import io.tempo.querier.frontend.TraceQuery;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SpanFilter;
+
+import java.time.Duration;
+
+/** The frontend's searches and trace lookups for one request of the {@link DiagnosisApi}. */
+record FrontendTraces(QueryFrontend frontend, QueryFrontendConfig config, Caller caller)
+        implements TraceSource {
+
+    /** A request holds the answers of all its searches until it ends. */
+    private static final int SEARCHES_PER_REQUEST = 4;
+
+    private static final long MAX_EXAMPLE_BYTES = 4 << 20;
+
+    @Override
+    public SearchAnswer search(Search search) throws InterruptedException {
+        return frontend.search(context(search), task(search), PartialAnswers.unwanted());
+    }
+
+    @Override
+    public SampleAnswer sample(Search search, double maxDataShare) throws InterruptedException {
+        return frontend.sample(context(search), task(search), maxDataShare);
+    }
+
+    @Override
+    public TracesData trace(TraceId id, Selection range) throws InterruptedException {
+        TimeWindow window = window(range);
+        TraceQuery query =
+                new TraceQuery(
+                        id,
+                        TraceQuery.Where.EVERYWHERE,
+                        window.startNanos(),
+                        window.endNanos(),
+                        Math.min(
+                                MAX_EXAMPLE_BYTES,
+                                frontend.maxWholeTraceBytes() / SEARCHES_PER_REQUEST));
+        QueryContext context =
+                context(QueryContext.Operation.TRACES, id.toHex(), config.apiTimeout());
+        return frontend.findTrace(context, query, SpanFilter.ALL).trace();
+    }
+
+    private SearchTask task(Search search) {
+        TimeWindow window = window(search.selection());
+        return new SearchTask(
+                new SearchTask.Question.TraceQlQuery(search.selection().query()),
+                new SearchTask.Limits(
+                        window.startNanos(),
+                        window.endNanos(),
+                        search.traces(),
+                        search.spans(),
+                        frontend.maxAnswerBytes() / SEARCHES_PER_REQUEST));
+    }
+
+    private static TimeWindow window(Selection range) {
+        return new TimeWindow(range.startSeconds(), range.endSeconds());
+    }
+
+    private QueryContext context(Search search) {
+        Duration timeout = config.search().timeout();
+        return context(
+                QueryContext.Operation.SEARCH,
+                search.selection().query(),
+                timeout.isZero() ? config.apiTimeout() : timeout);
+    }
+
+    private QueryContext context(QueryContext.Operation operation, String text, Duration timeout) {
+        return new QueryContext(caller, operation, text, timeout, Explanation.NONE);
+    }
+}

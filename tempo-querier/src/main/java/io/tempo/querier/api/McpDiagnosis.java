@@ -1,0 +1,127 @@
+package io.tempo.querier.api;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.QueryParams;
+import com.linecorp.armeria.common.QueryParamsBuilder;
+
+import io.tempo.querier.api.mcp.Tool;
+import io.tempo.querier.frontend.Caller;
+
+import java.time.Clock;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/** The {@link DiagnosisApi} as tools of a language model. */
+final class McpDiagnosis {
+
+    /** Enough to show when errors began and ended. */
+    private static final int STEPS = 12;
+
+    private final DiagnosisApi api;
+    private final Clock clock;
+
+    McpDiagnosis(DiagnosisApi api, Clock clock) {
+        this.api = api;
+        this.clock = clock;
+    }
+
+    List<Tool<Caller>> tools(Tool.Argument start, Tool.Argument end) {
+        Tool.Argument query =
+                Tool.Argument.optional(
+                        "query", "only the traces that this TraceQL query finds; all if left out");
+        return List.of(
+                new Tool<>(
+                        "get-errors",
+                        "Says why requests fail: groups the errors of a time range by where they"
+                                + " began, and tells those that made requests fail from handled"
+                                + " ones. With group_id it says who is hit by one group: tenants,"
+                                + " users, versions and pods.",
+                        List.of(
+                                query,
+                                start,
+                                end,
+                                Tool.Argument.optional(
+                                        "group_id",
+                                        "the id of a group; give the query and times that listed"
+                                                + " it")),
+                        this::errors),
+                new Tool<>(
+                        "get-changes",
+                        "Says what changed between two sets of traces: the operations that got"
+                                + " slower, fail more, or are called more or less often, the most"
+                                + " important first, each with the service that is most likely at"
+                                + " fault. Compares a time range with the time before, one version"
+                                + " with another, or slow or failed traces with the rest.",
+                        List.of(
+                                query,
+                                start,
+                                end,
+                                Tool.Argument.optional(
+                                        "baseline_query",
+                                        "the traces to compare with, in the same time range unless"
+                                                + " baseline_start is given; { } for all others"),
+                                Tool.Argument.optional(
+                                        "baseline_start",
+                                        "beginning of the time range to compare with; without it"
+                                            + " and baseline_query, the range just before start"),
+                                Tool.Argument.optional(
+                                        "baseline_end", "its end; start if left out"),
+                                new Tool.Argument(
+                                        "tree",
+                                        "whether to add the call tree with the figures of both"
+                                                + " sides",
+                                        false,
+                                        List.of("true", "false"))),
+                        this::changes));
+    }
+
+    private Tool.Content errors(Map<String, String> arguments, Caller caller)
+            throws ApiException, InterruptedException {
+        QueryParamsBuilder selection = selection(arguments);
+        long seconds = selection.getLong("end", 0) - selection.getLong("start", 0);
+        Parameters parameters =
+                new Parameters(
+                        selection
+                                .addLong("step", Math.max(1, Math.ceilDiv(seconds, STEPS)))
+                                .build());
+        String group = arguments.get("group_id");
+        return Tool.Content.json(
+                "errors",
+                JsonTrees.of(
+                        group == null
+                                ? api.errors(parameters, caller)
+                                : api.impact(group, parameters, caller)),
+                "Narrow the query or the time range, or ask for one group with group_id.");
+    }
+
+    private Tool.Content changes(Map<String, String> arguments, Caller caller)
+            throws ApiException, InterruptedException {
+        QueryParamsBuilder parameters =
+                selection(arguments).add("baselineQ", arguments.getOrDefault("baseline_query", ""));
+        if (arguments.containsKey("baseline_start")) {
+            Instant start = Instant.ofEpochSecond(parameters.getLong("start", 0));
+            Instant from = McpTools.time(arguments, "baseline_start", start);
+            Instant to = McpTools.time(arguments, "baseline_end", start);
+            parameters.addLong("baselineStart", from.getEpochSecond());
+            parameters.addLong("baselineEnd", to.getEpochSecond());
+        } else if (arguments.containsKey("baseline_end")) {
+            throw ApiException.badRequest("baseline_end needs baseline_start");
+        }
+        ObjectNode answer = JsonTrees.of(api.changes(new Parameters(parameters.build()), caller));
+        if (!"true".equals(arguments.get("tree"))) {
+            answer.remove(List.of("tree", "omittedNodes"));
+            answer.path("findings").forEach(finding -> ((ObjectNode) finding).remove("nodes"));
+        }
+        return Tool.Content.json("changes", answer, "Narrow the query to one root operation.");
+    }
+
+    private QueryParamsBuilder selection(Map<String, String> arguments) throws ApiException {
+        Instant end = McpTools.time(arguments, "end", clock.instant());
+        Instant start = McpTools.time(arguments, "start", end.minus(McpTools.DEFAULT_WINDOW));
+        return QueryParams.builder()
+                .add("q", arguments.getOrDefault("query", ""))
+                .addLong("start", start.getEpochSecond())
+                .addLong("end", end.getEpochSecond());
+    }
+}

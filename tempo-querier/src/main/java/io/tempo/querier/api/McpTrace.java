@@ -1,0 +1,83 @@
+package io.tempo.querier.api;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.QueryParams;
+
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.otlp.OtlpException;
+import io.tempo.core.search.TraceDetails;
+import io.tempo.core.tempopb.TraceByIDResponse;
+import io.tempo.core.tempopb.TraceCause;
+import io.tempo.querier.api.mcp.Tool;
+import io.tempo.querier.frontend.Caller;
+import io.tempo.querier.frontend.TraceColumns;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The tool that gives a language model one trace. */
+final class McpTrace {
+
+    private static final String ADVICE =
+            "Call get-trace again with a query that selects the spans you need, such as { name ="
+                    + " \"SELECT\" && duration > 10ms }, { span:parentID = \"…\" }, or { span:id ="
+                    + " \"…\" } for the long texts of one span.";
+
+    private final TraceApi traces;
+
+    McpTrace(TraceApi traces) {
+        this.traces = traces;
+    }
+
+    Tool<Caller> tool() {
+        return new Tool<>(
+                "get-trace",
+                "Gives a trace by its id: its spans with their attributes, and the cause if it"
+                        + " failed. Of a large trace it gives the failed and the longest spans.",
+                List.of(
+                        Tool.Argument.required("trace_id", "up to 32 hexadecimal digits"),
+                        Tool.Argument.optional(
+                                "query",
+                                "only the spans that match this TraceQL filter, such as { duration"
+                                        + " > 100ms }")),
+                this::trace);
+    }
+
+    private Tool.Content trace(Map<String, String> arguments, Caller caller)
+            throws ApiException, InterruptedException, OtlpException {
+        Optional<TraceFilter> filter =
+                TraceFilter.parse(
+                        new Parameters(QueryParams.of("q", arguments.getOrDefault("query", ""))));
+        String id = arguments.get("trace_id");
+        TraceByIDResponse response = traces.v2(id, new Parameters(QueryParams.of()), caller);
+        if (response.getTrace().getResourceSpansCount() == 0) {
+            throw ApiException.badRequest(
+                    "there is no trace "
+                            + Parameters.quoted(id)
+                            + (response.getMessage().isEmpty()
+                                    ? ""
+                                    : ": " + response.getMessage()));
+        }
+        // Of the whole trace, whatever the filter leaves.
+        TraceDetails details = TraceColumns.detailsOf(response.getTrace().toByteArray());
+        ObjectNode answer =
+                LlmFormat.trace(filter.map(f -> filtered(response, f)).orElse(response));
+        if (answer.isEmpty()) {
+            answer.put("message", "no span of the trace matches the query");
+        }
+        answer.setAll(JsonTrees.of(details.toProto()));
+        ShortTrace.shorten(answer, details.cause().map(TraceCause::getSpanID).stream().toList());
+        return Tool.Content.json("trace", answer, ADVICE);
+    }
+
+    private static TraceByIDResponse filtered(TraceByIDResponse response, TraceFilter filter) {
+        TracesData whole =
+                TracesData.newBuilder()
+                        .addAllResourceSpans(response.getTrace().getResourceSpansList())
+                        .build();
+        return response.toBuilder()
+                .setTrace(TraceBody.trace(filter.apply(whole).orElse(whole)))
+                .build();
+    }
+}

@@ -1,0 +1,78 @@
+package io.tempo.querier.diagnosis;
+
+import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
+import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
+
+import java.util.Arrays;
+import java.util.Optional;
+
+/**
+ * Tests whether an operation is called more or less often per call of its parent, so that only the
+ * top of a repeated or missing subtree is a change.
+ */
+final class CallChange {
+
+    private static final double MIN_FACTOR = 1.5;
+    private static final double MIN_CALLS = 0.1;
+
+    /** A call that is missing counts like a change of this share of the request's time. */
+    private static final double MISSING = 0.2;
+
+    private CallChange() {}
+
+    /** For nodes whose parents have one operation, too. */
+    static Optional<Difference> of(OperationNodes operation) {
+        OperationNodes nodes =
+                operation.where(
+                        node -> !node.isRoot() && node.parent().isOnBothSides(RankTest.MIN_VALUES));
+        RankTest test = new RankTest();
+        double expectedCalls = 0;
+        double calls = 0;
+        double addedMillis = 0;
+        int requests = 0;
+        for (CallNode node : nodes.nodes()) {
+            double[] current = node.callsPerParent(CURRENT);
+            double[] baseline = node.callsPerParent(BASELINE);
+            test.add(current, baseline);
+            expectedCalls += Figures.mean(baseline) * current.length;
+            calls += Arrays.stream(current).sum();
+            addedMillis +=
+                    node.sum(CURRENT, Visit::totalMillis)
+                            - node.sum(BASELINE, Visit::totalMillis)
+                                    * current.length
+                                    / baseline.length;
+            requests += current.length;
+        }
+        double added = calls - expectedCalls;
+        if (!RankTest.hasEnoughEvents(Math.abs(added), requests)
+                || !test.confirms(added)
+                || Math.abs(added) < MIN_CALLS * requests
+                || !Figures.differ(expectedCalls, calls, MIN_FACTOR)) {
+            return Optional.empty();
+        }
+        double before = expectedCalls / requests;
+        double after = calls / requests;
+        double delta = addedMillis / requests;
+        double importance =
+                added > 0
+                        ? Math.max(Difference.HARMLESS, nodes.shareOfRequest(Math.max(0, delta)))
+                        : MISSING * Math.min(1, before) * Figures.gap(before, after);
+        // The parent decides what it calls, unless it is the call that was not answered.
+        Operation parent = nodes.first().parent().operation();
+        return Optional.of(
+                new Difference(
+                        added > 0 ? Difference.Kind.MORE_CALLS : Difference.Kind.FEWER_CALLS,
+                        nodes.nodes(),
+                        parent.isEdge() ? parent.peer() : parent.service(),
+                        "%s → %s calls, %s"
+                                .formatted(
+                                        Figures.number(before),
+                                        Figures.number(after),
+                                        Figures.signedDuration(delta)),
+                        before,
+                        after,
+                        delta,
+                        importance * nodes.reach(requests),
+                        Visit.typical(nodes.first().visits(CURRENT))));
+    }
+}

@@ -1,0 +1,131 @@
+package io.tempo.querier.diagnosis;
+
+import io.tempo.core.model.TraceId;
+import io.tempo.core.tempopb.TraceCall;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
+
+/** An operation on one path from a root, with its visits on both sides. Not thread-safe. */
+final class CallNode {
+
+    /** The two selections that are compared. */
+    enum Side {
+        CURRENT,
+        BASELINE
+    }
+
+    private final Operation operation;
+    private final CallNode parent;
+    private final CallNode root;
+    private final Map<Operation, CallNode> children = new LinkedHashMap<>();
+    private final List<Visit> current = new ArrayList<>();
+    private final List<Visit> baseline = new ArrayList<>();
+
+    /** The parent of a root is null. */
+    CallNode(Operation operation, CallNode parent) {
+        this.operation = operation;
+        this.parent = parent;
+        this.root = parent == null ? this : parent.root;
+    }
+
+    Operation operation() {
+        return operation;
+    }
+
+    boolean isRoot() {
+        return parent == null;
+    }
+
+    CallNode parent() {
+        return parent;
+    }
+
+    CallNode root() {
+        return root;
+    }
+
+    Collection<CallNode> children() {
+        return children.values();
+    }
+
+    /** The child for an operation; it is added if it is new. */
+    CallNode child(Operation called) {
+        return children.computeIfAbsent(called, _ -> new CallNode(called, this));
+    }
+
+    /** Adds calls; all those of a trace must come before those of the next. */
+    void add(Side side, TraceId trace, TraceCall calls) {
+        List<Visit> visits = visits(side);
+        if (!visits.isEmpty() && visits.getLast().trace().equals(trace)) {
+            visits.add(visits.removeLast().plus(calls));
+        } else {
+            visits.add(new Visit(trace, calls));
+        }
+    }
+
+    /** In the order in which the traces were added. */
+    List<Visit> visits(Side side) {
+        return side == Side.CURRENT ? current : baseline;
+    }
+
+    int requests(Side side) {
+        return visits(side).size();
+    }
+
+    double[] values(Side side, ToDoubleFunction<Visit> value) {
+        return visits(side).stream().mapToDouble(value).toArray();
+    }
+
+    boolean isOnBothSides(int requests) {
+        return Math.min(current.size(), baseline.size()) >= requests;
+    }
+
+    /** 1 for each visit that has a property, else 0. */
+    double[] flags(Side side, Predicate<Visit> property) {
+        return values(side, visit -> property.test(visit) ? 1 : 0);
+    }
+
+    double share(Side side, Predicate<Visit> property) {
+        return Figures.mean(flags(side, property));
+    }
+
+    double sum(Side side, ToDoubleFunction<Visit> value) {
+        return visits(side).stream().mapToDouble(value).sum();
+    }
+
+    /** For each visit of the parent, the calls of this node per call of the parent. */
+    double[] callsPerParent(Side side) {
+        List<Visit> own = visits(side);
+        List<Visit> parents = parent.visits(side);
+        double[] calls = new double[parents.size()];
+        for (int i = 0, next = 0; i < calls.length && next < own.size(); i++) {
+            if (own.get(next).trace().equals(parents.get(i).trace())) {
+                calls[i] = (double) own.get(next++).count() / parents.get(i).count();
+            }
+        }
+        return calls;
+    }
+
+    /** The nearest other service above this node; "" if there is none. */
+    String caller() {
+        CallNode up = parent;
+        while (up != null && up.operation.service().equals(operation.service())) {
+            up = up.parent;
+        }
+        return up == null ? "" : up.operation.service();
+    }
+
+    boolean isBelow(CallNode other) {
+        CallNode up = parent;
+        while (up != null && up != other) {
+            up = up.parent;
+        }
+        return up != null;
+    }
+}

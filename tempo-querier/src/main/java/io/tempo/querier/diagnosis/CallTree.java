@@ -1,0 +1,112 @@
+package io.tempo.querier.diagnosis;
+
+import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
+import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
+
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.SetMultimap;
+
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.tempopb.TraceCall;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The call trees of the traces of two samples, merged into one for each root operation. */
+final class CallTree {
+
+    private final Map<Operation, CallNode> roots = new LinkedHashMap<>();
+    private final SetMultimap<Call, String> callees = HashMultimap.create();
+    private final Map<String, String> maskedNames = new HashMap<>();
+    private final List<CallNode> nodes;
+    private final int currentRequests;
+
+    private record Call(String service, String name, String peer) {}
+
+    CallTree(Sample current, Sample baseline) {
+        for (TraceMatch trace : Iterables.concat(current.traces(), baseline.traces())) {
+            for (TraceCall call : trace.details().calls()) {
+                if (!call.getCallee().isEmpty()) {
+                    callees.put(callOf(call), call.getCallee());
+                }
+            }
+        }
+        baseline.traces().forEach(trace -> add(BASELINE, trace));
+        current.traces().forEach(trace -> add(CURRENT, trace));
+        nodes = depthFirst();
+        currentRequests = current.traces().size();
+    }
+
+    /** Depth first; roots by their number of requests, siblings by their start. */
+    List<CallNode> nodes() {
+        return nodes;
+    }
+
+    int currentRequests() {
+        return currentRequests;
+    }
+
+    private void add(CallNode.Side side, TraceMatch trace) {
+        List<CallNode> added = new ArrayList<>();
+        for (TraceCall call : trace.details().calls()) {
+            Operation operation = operationOf(call);
+            CallNode node =
+                    call.getParent() == 0
+                            ? roots.computeIfAbsent(operation, _ -> new CallNode(operation, null))
+                            : added.get(call.getParent() - 1).child(operation);
+            node.add(side, trace.traceId(), call);
+            added.add(node);
+        }
+    }
+
+    private Call callOf(TraceCall call) {
+        String name = maskedNames.computeIfAbsent(call.getName(), Masks::ofName);
+        return new Call(call.getServiceName(), name, call.getPeer());
+    }
+
+    /** A call that no span answers is the same operation as the answered calls of that host. */
+    private Operation operationOf(TraceCall entry) {
+        Call call = callOf(entry);
+        Set<String> known = callees.get(call);
+        String callee =
+                entry.getCallee().isEmpty() && known.size() == 1
+                        ? known.iterator().next()
+                        : entry.getCallee();
+        boolean isEdge = !callee.isEmpty();
+        return new Operation(call.service(), call.name(), isEdge ? callee : call.peer(), isEdge);
+    }
+
+    private List<CallNode> depthFirst() {
+        List<CallNode> order = new ArrayList<>();
+        Deque<CallNode> pending = new ArrayDeque<>();
+        roots.values().stream()
+                .sorted(
+                        Comparator.comparingInt((CallNode root) -> -root.requests(CURRENT))
+                                .thenComparingInt(root -> -root.requests(BASELINE)))
+                .forEach(pending::add);
+        while (!pending.isEmpty()) {
+            CallNode node = pending.pop();
+            order.add(node);
+            node.children().stream()
+                    .map(child -> Map.entry(child, typicalStart(child)))
+                    .sorted(Map.Entry.comparingByValue())
+                    .toList()
+                    .reversed()
+                    .forEach(child -> pending.push(child.getKey()));
+        }
+        return order;
+    }
+
+    private static double typicalStart(CallNode node) {
+        CallNode.Side side = node.requests(BASELINE) > 0 ? BASELINE : CURRENT;
+        return Figures.median(node.values(side, visit -> visit.calls().getOffsetNanos()));
+    }
+}

@@ -1,0 +1,152 @@
+package io.tempo.querier.diagnosis;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.SetMultimap;
+
+import io.tempo.querier.diagnosis.Difference.Kind;
+
+import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.function.Function;
+
+/** Finds the differences in a call tree, and tells causes from their consequences. */
+final class Differences {
+
+    /** The weight of a difference that another one explains. */
+    private static final double CONSEQUENCE = 0.25;
+
+    /** Delays with a common reason differ by less than this factor. */
+    private static final double SIMILAR = 4;
+
+    private Differences() {}
+
+    static List<Difference> in(CallTree tree) {
+        List<Difference> found = new ArrayList<>();
+        List<Difference> likely = new ArrayList<>();
+        for (OperationNodes nodes : grouped(tree, CallNode::operation)) {
+            TimeChange.of(nodes).ifPresent(found::add);
+            TimeChange.likely(nodes).ifPresent(likely::add);
+            ErrorChange.of(nodes).ifPresent(found::add);
+        }
+        for (OperationNodes nodes : grouped(tree, Differences::withParent)) {
+            CallChange.of(nodes).ifPresent(found::add);
+        }
+        SetMultimap<String, String> neighbours = neighbours(tree);
+        List<Difference> blamed =
+                found.stream()
+                        .map(
+                                one ->
+                                        isSlowEdge(one)
+                                                ? one.blaming(slowEnd(one, likely, neighbours))
+                                                : one)
+                        .map(one -> isConsequence(one, found) ? one.weighted(CONSEQUENCE) : one)
+                        .toList();
+        return blamed.stream().map(one -> one.weighted(support(one, blamed))).toList();
+    }
+
+    private static List<OperationNodes> grouped(CallTree tree, Function<CallNode, ?> key) {
+        return tree.nodes().stream()
+                .collect(groupingBy(key, LinkedHashMap::new, toList()))
+                .values()
+                .stream()
+                .map(nodes -> new OperationNodes(nodes, tree.currentRequests()))
+                .toList();
+    }
+
+    /**
+     * A service that is short of resources is a little slower in many operations. Its worst one
+     * therefore counts for all of them.
+     */
+    private static double support(Difference difference, List<Difference> found) {
+        DoubleSummaryStatistics slower =
+                found.stream()
+                        .filter(other -> other.kind() == Kind.SLOWER)
+                        .filter(other -> other.service().equals(difference.service()))
+                        .mapToDouble(Difference::importance)
+                        .summaryStatistics();
+        return difference.kind() == Kind.SLOWER && difference.importance() == slower.getMax()
+                ? Math.max(1, Math.min(1, slower.getSum()) / slower.getMax())
+                : 1;
+    }
+
+    private static List<Operation> withParent(CallNode node) {
+        return node.isRoot()
+                ? List.of(node.operation())
+                : List.of(node.parent().operation(), node.operation());
+    }
+
+    /** For each service, those that it calls or that call it on both sides. */
+    private static SetMultimap<String, String> neighbours(CallTree tree) {
+        SetMultimap<String, String> neighbours = HashMultimap.create();
+        for (CallNode node : tree.nodes()) {
+            Operation edge = node.operation();
+            if (edge.isEdge() && node.isOnBothSides(1)) {
+                neighbours.put(edge.service(), edge.peer());
+                neighbours.put(edge.peer(), edge.service());
+            }
+        }
+        return neighbours;
+    }
+
+    private static boolean isSlowEdge(Difference difference) {
+        return difference.kind() == Kind.SLOWER && difference.operation().isEdge();
+    }
+
+    /**
+     * A service with a slow network is slow towards most of its neighbours, and one without a free
+     * processor also in its own work. The time between two services is the callee's fault, unless
+     * one of these holds for the caller instead.
+     */
+    private static String slowEnd(
+            Difference edge, List<Difference> found, SetMultimap<String, String> neighbours) {
+        SetMultimap<String, String> slow = HashMultimap.create();
+        for (Difference other : found) {
+            if (isSlowEdge(other) && isAsSlow(other, edge)) {
+                slow.put(other.operation().service(), other.operation().peer());
+                slow.put(other.operation().peer(), other.operation().service());
+            }
+        }
+        String caller = edge.operation().service();
+        String callee = edge.operation().peer();
+        int ofCaller = slow.get(caller).size();
+        boolean towardsMost =
+                ofCaller > slow.get(callee).size() && 2 * ofCaller > neighbours.get(caller).size();
+        return !isSlowItself(callee, edge, found)
+                        && (towardsMost || isSlowItself(caller, edge, found))
+                ? caller
+                : callee;
+    }
+
+    private static boolean isSlowItself(String service, Difference edge, List<Difference> found) {
+        return found.stream()
+                .filter(other -> other.kind() == Kind.SLOWER && other.operation().peer().isEmpty())
+                .anyMatch(other -> other.service().equals(service) && isAsSlow(other, edge));
+    }
+
+    private static boolean isAsSlow(Difference one, Difference other) {
+        return SIMILAR * (one.after() - one.before()) >= other.after() - other.before();
+    }
+
+    /** A caller stops early if an earlier call fails, or returns without doing its work. */
+    private static boolean isConsequence(Difference difference, List<Difference> found) {
+        if (difference.kind() != Kind.FEWER_CALLS) {
+            return false;
+        }
+        CallNode parent = difference.nodes().getFirst().parent();
+        return found.stream()
+                .anyMatch(
+                        other ->
+                                other.nodes().stream()
+                                        .anyMatch(node -> endsEarly(other.kind(), node, parent)));
+    }
+
+    private static boolean endsEarly(Kind kind, CallNode node, CallNode parent) {
+        return (kind == Kind.ERRORS && (node == parent || node.isBelow(parent)))
+                || (kind == Kind.FEWER_CALLS && node.parent().isBelow(parent));
+    }
+}

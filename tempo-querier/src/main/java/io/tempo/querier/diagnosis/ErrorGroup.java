@@ -1,0 +1,181 @@
+package io.tempo.querier.diagnosis;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.summingDouble;
+
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.tempopb.TraceCause;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+
+/** The requests that have one error. Not thread-safe. */
+final class ErrorGroup {
+
+    private static final int MAX_MESSAGES = 5;
+    private static final int MAX_ROOTS = 5;
+    private static final int MAX_EXAMPLES = 3;
+
+    private final ErrorKey key;
+    private final Set<ErrorKey> members = new HashSet<>();
+    private final Map<TraceId, Occurrence> byTrace = new LinkedHashMap<>();
+
+    /**
+     * The error in one trace.
+     *
+     * @param weight how many traces this one stands for
+     */
+    record Occurrence(TraceMatch trace, TraceCause error, double weight) {
+
+        boolean isCause() {
+            return trace.details().cause().filter(error::equals).isPresent();
+        }
+
+        long startMillis() {
+            return Figures.unixMillis(trace.startNanos());
+        }
+
+        List<String> root() {
+            return List.of(trace.rootService(), Masks.ofName(trace.rootName()));
+        }
+    }
+
+    ErrorGroup(ErrorKey key) {
+        this.key = key;
+    }
+
+    ErrorKey key() {
+        return key;
+    }
+
+    /** A trace counts once, as failed if the error is its cause. */
+    void add(ErrorKey member, Occurrence occurrence) {
+        members.add(member);
+        byTrace.merge(occurrence.trace().traceId(), occurrence, (a, b) -> b.isCause() ? b : a);
+    }
+
+    Collection<Occurrence> occurrences() {
+        return byTrace.values();
+    }
+
+    boolean isIn(TraceMatch trace) {
+        return ErrorKey.errorsOf(trace).stream().map(ErrorKey::of).anyMatch(members::contains);
+    }
+
+    long requests() {
+        return Math.round(occurrences().stream().mapToDouble(Occurrence::weight).sum());
+    }
+
+    long failed() {
+        return Math.round(
+                occurrences().stream()
+                        .filter(Occurrence::isCause)
+                        .mapToDouble(Occurrence::weight)
+                        .sum());
+    }
+
+    /** The TraceQL filter for its spans. */
+    String filter() {
+        TraceCause error = occurrences().iterator().next().error();
+        List<String> conditions =
+                new ArrayList<>(
+                        List.of("status = error", Masks.operation(key.service(), key.operation())));
+        if (!error.getFilter().isEmpty()) {
+            conditions.add(error.getFilter());
+        }
+        if (!key.message().isEmpty() && !key.message().equals(ErrorKey.OTHER_MESSAGES)) {
+            conditions.add(Masks.condition(error.getMessageField(), key.message()));
+        }
+        return "{ " + String.join(" && ", conditions) + " }";
+    }
+
+    /** Newest first. */
+    List<Occurrence> newest() {
+        return occurrences().stream()
+                .sorted(Comparator.comparingLong(Occurrence::startMillis).reversed())
+                .toList();
+    }
+
+    ErrorReport.Group describe(Selection selection, long stepSeconds) {
+        List<Occurrence> newest = newest();
+        List<ErrorReport.Message> messages =
+                mostFrequent(occurrence -> occurrence.error().getMessage()).stream()
+                        .map(e -> new ErrorReport.Message(e.getKey(), Math.round(e.getValue())))
+                        .toList();
+        return new ErrorReport.Group(
+                key.id(),
+                key.service(),
+                key.operation(),
+                key.exceptionType(),
+                key.code(),
+                key.peer(),
+                title(messages),
+                messages.stream().limit(MAX_MESSAGES).toList(),
+                requests(),
+                failed(),
+                requests() - failed(),
+                counts(selection, stepSeconds),
+                newest.getLast().startMillis(),
+                newest.getFirst().startMillis(),
+                selection.spans(filter()).query(),
+                mostFrequent(Occurrence::root).stream()
+                        .limit(MAX_ROOTS)
+                        .map(ErrorGroup::root)
+                        .toList(),
+                newest.stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList());
+    }
+
+    private String title(List<ErrorReport.Message> messages) {
+        String first = messages.getFirst().text();
+        if (messages.size() == 1) {
+            return first;
+        }
+        if (!key.message().isEmpty()) {
+            return key.message();
+        }
+        // Messages that are made from a code differ only in the path after the host.
+        int host = first.indexOf(" " + key.peer());
+        return host < 0 ? first : first.substring(0, host + 1 + key.peer().length());
+    }
+
+    private List<Long> counts(Selection selection, long stepSeconds) {
+        long seconds = selection.endSeconds() - selection.startSeconds();
+        double[] counts = new double[(int) Math.max(1, Math.ceilDiv(seconds, stepSeconds))];
+        for (Occurrence occurrence : occurrences()) {
+            long step = (occurrence.startMillis() / 1000 - selection.startSeconds()) / stepSeconds;
+            counts[Math.clamp(step, 0, counts.length - 1)] += occurrence.weight();
+        }
+        return Arrays.stream(counts).mapToObj(Math::round).toList();
+    }
+
+    private <K> List<Map.Entry<K, Double>> mostFrequent(Function<Occurrence, K> value) {
+        return occurrences().stream()
+                .collect(groupingBy(value, LinkedHashMap::new, summingDouble(Occurrence::weight)))
+                .entrySet()
+                .stream()
+                .sorted(Map.Entry.<K, Double>comparingByValue().reversed())
+                .toList();
+    }
+
+    private static ErrorReport.Root root(Map.Entry<List<String>, Double> root) {
+        return new ErrorReport.Root(
+                root.getKey().getFirst(), root.getKey().getLast(), Math.round(root.getValue()));
+    }
+
+    private static ErrorReport.Example example(Occurrence occurrence) {
+        return new ErrorReport.Example(
+                occurrence.trace().traceId().toHex(),
+                occurrence.error().getSpanID(),
+                occurrence.startMillis(),
+                occurrence.error().getMessage());
+    }
+}

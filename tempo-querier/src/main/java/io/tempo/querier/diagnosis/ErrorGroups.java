@@ -1,0 +1,135 @@
+package io.tempo.querier.diagnosis;
+
+import io.tempo.core.search.DetailsHint;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.tempopb.TraceCause;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Groups the errors in a selection of traces by where and how they began. Not thread-safe. */
+public final class ErrorGroups {
+
+    private static final int SAMPLE_SIZE = 2000;
+    private static final int MAX_GROUPS = 100;
+
+    /**
+     * More messages of one operation, type, code and host differ in something that is not masked.
+     */
+    private static final int MAX_MESSAGES_APART = 8;
+
+    private static final String ANY_ERROR = "{ status = error }";
+    private static final String FAILED_REQUEST =
+            "{ status = error && (nestedSetParent < 0 || kind = consumer) }";
+
+    private final TraceSource source;
+    private final Selection selection;
+    private final List<Sample> samples;
+    private final List<ErrorGroup> groups;
+
+    private ErrorGroups(TraceSource source, Selection selection, List<Sample> samples) {
+        this.source = source;
+        this.selection = selection;
+        this.samples = samples;
+        this.groups = group(samples);
+    }
+
+    /** Searches for the errors. */
+    public static ErrorGroups find(TraceSource source, Selection selection)
+            throws InterruptedException {
+        Sample all = sample(source, selection, ANY_ERROR);
+        if (!all.size().sampled()) {
+            return new ErrorGroups(source, selection, List.of(all));
+        }
+        // Failed requests get a sample of their own, or frequent handled errors would hide them.
+        Sample failed = sample(source, selection, FAILED_REQUEST);
+        return new ErrorGroups(source, selection, List.of(failed, all.without(failed)));
+    }
+
+    private static Sample sample(TraceSource source, Selection selection, String filter)
+            throws InterruptedException {
+        return Sample.ofAllData(
+                source,
+                new Sample.Request(selection.spans(filter), DetailsHint.ERRORS, SAMPLE_SIZE, 1));
+    }
+
+    private static List<ErrorGroup> group(List<Sample> samples) {
+        Map<ErrorKey, ErrorGroup> byKey = new LinkedHashMap<>();
+        for (Sample sample : samples) {
+            for (TraceMatch trace : sample.traces()) {
+                for (TraceCause error : ErrorKey.errorsOf(trace)) {
+                    ErrorKey key = ErrorKey.of(error);
+                    byKey.computeIfAbsent(key, ErrorGroup::new)
+                            .add(key, new ErrorGroup.Occurrence(trace, error, sample.weight()));
+                }
+            }
+        }
+        List<ErrorGroup> groups = new ArrayList<>();
+        Map<ErrorKey, Integer> messages = new HashMap<>();
+        Map<ErrorKey, ErrorGroup> rest = new LinkedHashMap<>();
+        for (ErrorGroup group : sorted(List.copyOf(byKey.values()))) {
+            ErrorKey others = group.key().withOtherMessages();
+            if (messages.merge(others, 1, Integer::sum) <= MAX_MESSAGES_APART) {
+                groups.add(group);
+            } else {
+                ErrorGroup joined = rest.computeIfAbsent(others, ErrorGroup::new);
+                group.occurrences().forEach(occurrence -> joined.add(group.key(), occurrence));
+            }
+        }
+        groups.addAll(rest.values());
+        return sorted(groups);
+    }
+
+    private static List<ErrorGroup> sorted(List<ErrorGroup> groups) {
+        record Counted(ErrorGroup group, long failed, long requests) {}
+        return groups.stream()
+                .map(group -> new Counted(group, group.failed(), group.requests()))
+                .sorted(
+                        Comparator.comparingLong(Counted::failed)
+                                .thenComparingLong(Counted::requests)
+                                .reversed())
+                .map(Counted::group)
+                .toList();
+    }
+
+    /** The groups, with their counts in steps of this length. */
+    public ErrorReport report(long stepSeconds) {
+        int traces = 0;
+        double total = 0;
+        double failed = 0;
+        for (Sample sample : samples) {
+            traces += sample.traces().size();
+            for (TraceMatch trace : sample.traces()) {
+                total += sample.weight();
+                failed += trace.details().cause().isPresent() ? sample.weight() : 0;
+            }
+        }
+        return new ErrorReport(
+                Math.round(failed),
+                Math.round(total) - Math.round(failed),
+                new SampleSize(traces, Math.round(total), samples.size() > 1),
+                selection.startSeconds() * 1000,
+                stepSeconds * 1000,
+                groups.stream()
+                        .limit(MAX_GROUPS)
+                        .map(group -> group.describe(selection, stepSeconds))
+                        .toList(),
+                Math.max(0, groups.size() - MAX_GROUPS),
+                samples.stream().flatMap(sample -> sample.warnings().stream()).distinct().toList());
+    }
+
+    /** Searches for who is hit by the group with an id; empty if there is no such group. */
+    public Optional<ErrorImpact> impact(String id, long stepSeconds) throws InterruptedException {
+        for (ErrorGroup group : groups) {
+            if (group.key().id().equals(id)) {
+                return Optional.of(new ImpactSearch(source, selection, group).run(stepSeconds));
+            }
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,117 @@
+package io.tempo.querier.diagnosis;
+
+import com.google.protobuf.ByteString;
+
+import io.opentelemetry.proto.common.v1.KeyValue;
+import io.opentelemetry.proto.trace.v1.ResourceSpans;
+import io.opentelemetry.proto.trace.v1.ScopeSpans;
+import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.columns.SpanParents;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.Position;
+import io.tempo.core.traceql.Scope;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The operations from the root to an error, and the attributes that they have, as some example
+ * traces show them. A search can then select just these. Not thread-safe.
+ */
+final class ErrorPaths {
+
+    private static final int MAX_FIELDS = 30;
+    private static final int MAX_OPERATIONS = 50;
+
+    private final Set<String> operations = new LinkedHashSet<>();
+    private final Map<String, Field> fields = new LinkedHashMap<>();
+
+    /**
+     * An attribute.
+     *
+     * @param key without scope, as search results have it
+     * @param text with scope, as TraceQL has it
+     */
+    record Field(String key, String text, FieldRole role) {}
+
+    /** Paths that have only the operation that failed. */
+    ErrorPaths(ErrorKey error) {
+        operations.add(Masks.operation(error.service(), error.operation()));
+    }
+
+    /** Adds the path to a span, whose id is in hexadecimal digits. */
+    void add(TracesData trace, String spanId) {
+        List<Span> spans = new ArrayList<>();
+        List<List<KeyValue>> resources = new ArrayList<>();
+        for (ResourceSpans resource : trace.getResourceSpansList()) {
+            for (ScopeSpans scope : resource.getScopeSpansList()) {
+                for (Span span : scope.getSpansList()) {
+                    spans.add(span);
+                    resources.add(resource.getResource().getAttributesList());
+                }
+            }
+        }
+        SpanParents tree =
+                SpanParents.of(
+                        spans,
+                        Span::getSpanId,
+                        Span::getParentSpanId,
+                        ByteString.EMPTY,
+                        Span::getKindValue);
+        int span =
+                spans.stream()
+                        .map(Span::getSpanId)
+                        .toList()
+                        .lastIndexOf(ByteString.copyFrom(HexFormat.of().parseHex(spanId)));
+        for (; span >= 0; span = tree.presentParent(span)) {
+            String service = textOf(resources.get(span), TraceTable.SERVICE_NAME);
+            operations.add(Masks.operation(service, Masks.ofName(spans.get(span).getName())));
+            addFields(Scope.SPAN, spans.get(span).getAttributesList());
+            addFields(Scope.RESOURCE, resources.get(span));
+        }
+    }
+
+    /** The value of an attribute if it is a text, else "". */
+    static String textOf(List<KeyValue> attributes, String key) {
+        return attributes.stream()
+                .filter(attribute -> attribute.getKey().equals(key))
+                .map(attribute -> attribute.getValue().getStringValue())
+                .findFirst()
+                .orElse("");
+    }
+
+    private void addFields(Scope scope, List<KeyValue> attributes) {
+        for (KeyValue attribute : attributes) {
+            String key = attribute.getKey();
+            if (!key.isEmpty()) {
+                String text =
+                        new FieldExpression.Attribute(scope, false, key, Position.NONE).text();
+                FieldRole.of(key)
+                        .ifPresent(role -> fields.putIfAbsent(key, new Field(key, text, role)));
+            }
+        }
+    }
+
+    /** The TraceQL filter for the spans of the operations. */
+    String filter() {
+        return operations.stream()
+                .limit(MAX_OPERATIONS)
+                .collect(Collectors.joining(") || (", "{ (", ") }"));
+    }
+
+    List<Field> fields() {
+        return fields.values().stream()
+                .sorted(Comparator.comparing(Field::role))
+                .limit(MAX_FIELDS)
+                .toList();
+    }
+}

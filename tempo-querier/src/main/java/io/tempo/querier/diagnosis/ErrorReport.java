@@ -1,0 +1,57 @@
+package io.tempo.querier.diagnosis;
+
+import java.util.List;
+
+/**
+ * The errors in a selection of traces. All counts are of traces, and estimates if it is sampled.
+ *
+ * @param failedRequests traces with a cause
+ * @param handledRequests traces with only other errors
+ * @param groups those that make requests fail first, then the most frequent
+ */
+public record ErrorReport(
+        long failedRequests,
+        long handledRequests,
+        SampleSize sample,
+        long startUnixMs,
+        long stepMs,
+        List<Group> groups,
+        int omittedGroups,
+        List<String> warnings) {
+
+    /**
+     * Errors that began in one operation, with the same type, code, host and masked message.
+     *
+     * @param message masked where the messages differ
+     * @param failed requests of which it is the cause
+     * @param handled the other requests that have it
+     * @param counts requests in each step of the report
+     * @param query TraceQL that finds its spans
+     * @param examples the newest
+     */
+    public record Group(
+            String id,
+            String service,
+            String operation,
+            String exceptionType,
+            String code,
+            String peer,
+            String message,
+            List<Message> messages,
+            long requests,
+            long failed,
+            long handled,
+            List<Long> counts,
+            long firstUnixMs,
+            long lastUnixMs,
+            String query,
+            List<Root> roots,
+            List<Example> examples) {}
+
+    public record Message(String text, long count) {}
+
+    /** The operation at the root of some requests. */
+    public record Root(String service, String operation, long requests) {}
+
+    public record Example(String traceID, String spanID, long startUnixMs, String message) {}
+}

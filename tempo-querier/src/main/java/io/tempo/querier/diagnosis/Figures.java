@@ -1,0 +1,78 @@
+package io.tempo.querier.diagnosis;
+
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.Arrays;
+
+/** Quantiles, and numbers as answers show them. */
+final class Figures {
+
+    private static final double NANOS_PER_MILLI = 1e6;
+
+    private Figures() {}
+
+    /** The quantile by nearest rank, the lower of two; 0 of no values. */
+    static double quantile(double[] values, double q) {
+        double[] sorted = values.clone();
+        Arrays.sort(sorted);
+        return sorted.length == 0 ? 0 : sorted[(int) Math.ceil(q * (sorted.length - 1) - 0.5)];
+    }
+
+    static double median(double[] values) {
+        return quantile(values, 0.5);
+    }
+
+    static double mean(double[] values) {
+        return Arrays.stream(values).average().orElse(0);
+    }
+
+    /** Whether the larger of two figures is at least a factor times the smaller. */
+    static boolean differ(double a, double b, double factor) {
+        return a != b && Math.max(a, b) >= factor * Math.min(a, b);
+    }
+
+    /** The difference of two figures as a share of the larger. */
+    static double gap(double a, double b) {
+        return a == b ? 0 : Math.abs(a - b) / Math.max(a, b);
+    }
+
+    static double millis(long nanos) {
+        return nanos / NANOS_PER_MILLI;
+    }
+
+    static long unixMillis(long nanos) {
+        return Long.divideUnsigned(nanos, 1_000_000);
+    }
+
+    /** Four significant digits, for JSON. */
+    static double rounded(double value) {
+        return new BigDecimal(value).round(new MathContext(4)).doubleValue();
+    }
+
+    /** Two significant digits, or all that are before the point. */
+    static String number(double value) {
+        return Math.abs(value) >= 10
+                ? Long.toString(Math.round(value))
+                : new BigDecimal(value)
+                        .round(new MathContext(2))
+                        .stripTrailingZeros()
+                        .toPlainString();
+    }
+
+    static String duration(double millis) {
+        return Math.abs(millis) >= 10_000 ? number(millis / 1000) + " s" : number(millis) + " ms";
+    }
+
+    static String signedDuration(double millis) {
+        return (millis < 0 ? "−" : "+") + duration(Math.abs(millis));
+    }
+
+    /** Never 100% for less than all. */
+    static String percent(double share) {
+        return (share < 1 && share > 0.99 ? "99" : number(100 * share)) + "%";
+    }
+
+    static String count(long count, String noun) {
+        return count + " " + noun + (count == 1 ? "" : "s");
+    }
+}

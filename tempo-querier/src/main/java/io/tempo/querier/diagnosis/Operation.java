@@ -1,0 +1,17 @@
+package io.tempo.querier.diagnosis;
+
+/**
+ * What a span does, as far as it is the same in every request.
+ *
+ * @param name masked
+ * @param peer whom the span calls: a service if {@code isEdge}, else a host or ""
+ * @param isEdge whether the peer has spans of its own, so that this span's self time is spent
+ *     between the two services
+ */
+record Operation(String service, String name, String peer, boolean isEdge) {
+
+    /** Such as "orders SELECT prices" or "payment POST → bank:443". */
+    String text() {
+        return (service + " " + name).strip() + (peer.isEmpty() ? "" : " → " + peer);
+    }
+}

@@ -1,0 +1,88 @@
+package io.tempo.querier.diagnosis;
+
+import java.util.Arrays;
+
+/**
+ * Tests whether the values of one side tend to be larger than those of the other. Values are
+ * compared only within strata, so that a different mix of requests is no difference. This is
+ * Wilcoxon's rank-sum test with ties, stratified as by van Elteren (1960). It assumes no
+ * distribution, resists outliers, and also serves for values that are only 0 or 1.
+ */
+final class RankTest {
+
+    /** Chance gives this score once in 4,000 tests, and an answer makes some hundred. */
+    private static final double SIGNIFICANT = 3.5;
+
+    /** And this one once in 20. */
+    private static final double SUGGESTIVE = 1.645;
+
+    /** With fewer values on a side, or fewer rare events, the score is far from normal. */
+    static final int MIN_VALUES = 3;
+
+    private static final int MIN_EVENTS = 5;
+
+    private double excess;
+    private double variance;
+
+    /** Adds a stratum. */
+    RankTest add(double[] current, double[] baseline) {
+        double[] a = current.clone();
+        double[] b = baseline.clone();
+        Arrays.sort(a);
+        Arrays.sort(b);
+        double all = (double) a.length + b.length;
+        if (a.length == 0 || b.length == 0) {
+            return this;
+        }
+        double rankSum = 0;
+        double ties = 0;
+        int i = 0;
+        int j = 0;
+        while (i < a.length || j < b.length) {
+            double value = j == b.length || (i < a.length && a[i] <= b[j]) ? a[i] : b[j];
+            int below = i + j;
+            int firstOfCurrent = i;
+            while (i < a.length && a[i] == value) {
+                i++;
+            }
+            while (j < b.length && b[j] == value) {
+                j++;
+            }
+            double equal = i + j - below;
+            rankSum += (i - firstOfCurrent) * (below + (equal + 1) / 2);
+            ties += equal * equal * equal - equal;
+        }
+        double weight = 1 / (all + 1);
+        double pairs = (double) a.length * b.length;
+        excess += weight * (rankSum - a.length * (all + 1) / 2);
+        variance += weight * weight * pairs / 12 * (all + 1 - ties / (all * (all - 1)));
+        return this;
+    }
+
+    /** The difference in standard deviations; positive if the current values are larger. */
+    double score() {
+        return variance < 1e-12 ? 0 : excess / Math.sqrt(variance);
+    }
+
+    /** Whether chance does not explain a difference that has the sign of {@code direction}. */
+    boolean confirms(double direction) {
+        return score() * Math.signum(direction) >= SIGNIFICANT;
+    }
+
+    /** Whether the values lean that way, which needs other evidence. */
+    boolean suggests(double direction) {
+        return score() * Math.signum(direction) >= SUGGESTIVE;
+    }
+
+    /** Whether so many events among so many values can be tested. */
+    static boolean hasEnoughEvents(double events, int values) {
+        return values >= MIN_VALUES && Math.round(events) >= Math.min(MIN_EVENTS, values);
+    }
+
+    /** Values of 0 or 1. */
+    static double[] flags(int set, int count) {
+        double[] flags = new double[count];
+        Arrays.fill(flags, 0, set, 1);
+        return flags;
+    }
+}

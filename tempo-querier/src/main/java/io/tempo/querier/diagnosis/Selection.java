@@ -1,0 +1,94 @@
+package io.tempo.querier.diagnosis;
+
+import io.tempo.core.traceql.Position;
+import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.TraceQlException;
+
+import java.util.stream.Stream;
+
+/**
+ * The traces that a query finds in a time range.
+ *
+ * @param query a TraceQL search
+ * @param startSeconds first second; unix time
+ * @param endSeconds last second
+ */
+public record Selection(String query, long startSeconds, long endSeconds) {
+
+    private static final String ALL = "{ }";
+
+    /**
+     * The selection of a query as a user wrote it; a blank one selects all traces. Its hints are
+     * left out.
+     *
+     * @throws TraceQlException if it is not a valid search
+     */
+    public static Selection of(String text, long startSeconds, long endSeconds) {
+        if (text.isBlank()) {
+            return new Selection(ALL, startSeconds, endSeconds);
+        }
+        Query query = TraceQl.parseAndValidate(text);
+        if (query.isMetrics()) {
+            Position start = query.body().at();
+            throw new TraceQlException(
+                    TraceQlException.Kind.VALIDATION,
+                    start,
+                    "expected a query that selects traces, got a metrics query");
+        }
+        String body = query.body().text();
+        boolean isAll = body.equals(TraceQl.parse(ALL).body().text());
+        return new Selection(isAll ? ALL : body, startSeconds, endSeconds);
+    }
+
+    /** The spans that pass a filter, such as <code>{ status = error }</code>, in these traces. */
+    Selection spans(String filter) {
+        return spans(filter, "");
+    }
+
+    /**
+     * The same with more stages. No stage may follow an operator between pipelines, so the spans of
+     * a query that has stages of its own stay in the result.
+     *
+     * @param stages "", or each after a {@code |}
+     * @throws TraceQlException if the query cannot be an operand
+     */
+    Selection spans(String filter, String stages) {
+        if (query.equals(ALL)) {
+            return new Selection(filter + stages, startSeconds, endSeconds);
+        }
+        String spans =
+                Stream.of("((%1$s) && %2$s) | %2$s%3$s", "(%s) && (%s%s)")
+                        .map(form -> form.formatted(query, filter, stages))
+                        .filter(Selection::parses)
+                        .findFirst()
+                        .orElseThrow(
+                                () ->
+                                        new TraceQlException(
+                                                TraceQlException.Kind.UNSUPPORTED,
+                                                new Position(1, 1, 1),
+                                                "this query cannot be combined with another: write"
+                                                        + " it as one pipeline, such as { … } |"
+                                                        + " count() > 1"));
+        return new Selection(spans, startSeconds, endSeconds);
+    }
+
+    private static boolean parses(String query) {
+        try {
+            TraceQl.parse(query);
+            return true;
+        } catch (TraceQlException e) {
+            return false;
+        }
+    }
+
+    /** The selection as a search with hints; nothing can be added to that. */
+    Selection withHints(String hints) {
+        return new Selection(query + " with (" + hints + ")", startSeconds, endSeconds);
+    }
+
+    /** Whether the time ranges share more than a boundary. */
+    boolean overlaps(Selection other) {
+        return startSeconds < other.endSeconds && other.startSeconds < endSeconds;
+    }
+}

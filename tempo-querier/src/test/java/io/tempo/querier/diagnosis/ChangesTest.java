@@ -1,0 +1,113 @@
+package io.tempo.querier.diagnosis;
+
+import static io.tempo.querier.diagnosis.SpanSource.Call.client;
+import static io.tempo.querier.diagnosis.SpanSource.Call.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.querier.diagnosis.SpanSource.Call;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+
+/** Who is blamed, and what is no finding. */
+class ChangesTest {
+
+    private static final long BEFORE = 1000;
+    private static final long NOW = 2000;
+
+    /** A front service that calls three others, with the time between the services. */
+    private static Call page(double self, double toA, double toB, double toC) {
+        return server(
+                "web",
+                self,
+                client("web", toA, server("a", 10)),
+                client("web", toB, server("b", 10)),
+                client("web", toC, server("c", 10)));
+    }
+
+    private static SpanSource usual(int count) {
+        return new SpanSource().add(BEFORE, count, page(5, 1, 1, 1));
+    }
+
+    private static List<String> findings(SpanSource source) throws Exception {
+        return Changes.between(
+                        source,
+                        Selection.of("", NOW, NOW + 99),
+                        Selection.of("", BEFORE, BEFORE + 99))
+                .findings()
+                .stream()
+                .map(finding -> finding.service() + " | " + finding.text())
+                .toList();
+    }
+
+    @Test
+    void theTimeBetweenTwoServicesIsTheFaultOfTheCallee() throws Exception {
+        assertThat(findings(usual(20).add(NOW, 20, page(5, 1, 200, 1))))
+                .containsExactly("b | web GET → b: 1 ms → 200 ms between the services");
+    }
+
+    @Test
+    void unlessTheCallerIsSlowTowardsMostOrInItsOwnWork() throws Exception {
+        assertThat(findings(usual(20).add(NOW, 20, page(5, 150, 200, 1))))
+                .hasSize(2)
+                .allMatch(finding -> finding.startsWith("web |"));
+        assertThat(findings(usual(20).add(NOW, 20, page(90, 1, 200, 1))))
+                .hasSize(2)
+                .allMatch(finding -> finding.startsWith("web |"));
+    }
+
+    @Test
+    void aFewCallsThatAreFarSlowerAreAFindingButOneOutlierIsNot() throws Exception {
+        assertThat(findings(usual(4).add(NOW, 3, page(2000, 1, 1, 1)))).hasSize(1);
+        assertThat(
+                        findings(
+                                usual(4).add(NOW, 2, page(5, 1, 1, 1))
+                                        .add(NOW, 1, page(9000, 1, 1, 1))))
+                .isEmpty();
+    }
+
+    @Test
+    void aSlowMinorityIsFoundAlthoughTheMedianStays() throws Exception {
+        assertThat(
+                        findings(
+                                usual(100)
+                                        .add(NOW, 85, page(5, 1, 1, 1))
+                                        .add(NOW, 15, page(500, 1, 1, 1))))
+                .containsExactly(
+                        "web | web serve: 5 ms → 500 ms of self time in 15% of the requests"
+                                + " (before: 0%)");
+    }
+
+    @Test
+    void aCertainButTinyChangeIsNoFinding() throws Exception {
+        assertThat(findings(usual(100).add(NOW, 100, page(5, 3, 1, 1)))).isEmpty();
+    }
+
+    @Test
+    void aServiceThatIsDownComesBeforeTheCallsThatAreNoLongerMade() throws Exception {
+        Call before = server("web", 5, client("web", 1, server("a", 10)), server("b", 10));
+        Call now = server("web", 5, client("web", 1).failing("refused")).failing("500");
+        List<String> findings =
+                findings(new SpanSource().add(BEFORE, 20, before).add(NOW, 20, now));
+        assertThat(findings.getFirst()).isEqualTo("a | web GET → a: 0% → 100% failed");
+        assertThat(findings).contains("web | b serve: 1 → 0 calls, −10 ms");
+    }
+
+    @Test
+    void handledErrorsComeAfterSlowerCalls() throws Exception {
+        Call before = server("web", 5, client("web", 1));
+        Call now = server("web", 50, client("web", 1).failing("miss"));
+        assertThat(findings(new SpanSource().add(BEFORE, 20, before).add(NOW, 20, now)))
+                .containsExactly(
+                        "web | web serve: 5 ms → 50 ms of self time",
+                        "web | web GET: 0% → 100% failed (handled)");
+    }
+
+    @Test
+    void muchMoreTrafficIsAFinding() throws Exception {
+        assertThat(findings(usual(30).add(NOW, 300, page(5, 1, 1, 1))))
+                .containsExactly("web | web serve: 31 → 301 requests a minute");
+    }
+}

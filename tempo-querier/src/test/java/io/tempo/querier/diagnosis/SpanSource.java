@@ -1,0 +1,124 @@
+package io.tempo.querier.diagnosis;
+
+import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
+
+import io.opentelemetry.proto.common.v1.KeyValue;
+import io.opentelemetry.proto.trace.v1.ResourceSpans;
+import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.Span.SpanKind;
+import io.opentelemetry.proto.trace.v1.Status;
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.columns.SpanTable;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.SearchExecutor;
+import io.tempo.core.search.SearchRequest;
+import io.tempo.core.search.TopTraces;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.querier.frontend.QueryWork;
+import io.tempo.querier.frontend.SampleAnswer;
+import io.tempo.querier.frontend.SearchAnswer;
+import io.tempo.querier.frontend.TraceColumns;
+import io.tempo.querier.job.JobWork;
+
+import java.util.List;
+
+/** Traces that a test describes, searched by the real engine. */
+final class SpanSource implements TraceSource {
+
+    private static final long SECOND = 1_000_000_000;
+
+    private final TracesData.Builder spans = TracesData.newBuilder();
+    private long ids;
+
+    /** A span whose children run one after the other, after its self time. */
+    record Call(
+            String service,
+            String name,
+            SpanKind kind,
+            double selfMillis,
+            String error,
+            List<Call> children) {
+
+        static Call server(String service, double selfMillis, Call... children) {
+            return new Call(
+                    service, "serve", SpanKind.SPAN_KIND_SERVER, selfMillis, "", List.of(children));
+        }
+
+        static Call client(String service, double selfMillis, Call... server) {
+            return new Call(
+                    service, "GET", SpanKind.SPAN_KIND_CLIENT, selfMillis, "", List.of(server));
+        }
+
+        Call failing(String message) {
+            return new Call(service, name, kind, selfMillis, message, children);
+        }
+    }
+
+    /** Adds traces that are spread evenly over the minute from a second on. */
+    SpanSource add(long second, int count, Call root) {
+        for (int i = 0; i < count; i++) {
+            add(
+                    root,
+                    id(0).concat(id(++ids)),
+                    ByteString.EMPTY,
+                    second * SECOND + i * 60L * SECOND / count);
+        }
+        return this;
+    }
+
+    private long add(Call call, ByteString trace, ByteString parent, long start) {
+        ByteString id = id(++ids);
+        long end = start + (long) (call.selfMillis() * 1e6);
+        for (Call child : call.children()) {
+            end = add(child, trace, id, end);
+        }
+        ResourceSpans.Builder resource = spans.addResourceSpansBuilder();
+        KeyValue.Builder service = resource.getResourceBuilder().addAttributesBuilder();
+        service.setKey("service.name").getValueBuilder().setStringValue(call.service());
+        Span.Builder span = resource.addScopeSpansBuilder().addSpansBuilder();
+        span.setTraceId(trace).setSpanId(id).setParentSpanId(parent);
+        span.setName(call.name()).setKind(call.kind());
+        span.setStartTimeUnixNano(start).setEndTimeUnixNano(end);
+        if (!call.error().isEmpty()) {
+            span.getStatusBuilder()
+                    .setCode(Status.StatusCode.STATUS_CODE_ERROR)
+                    .setMessage(call.error());
+        }
+        return end;
+    }
+
+    private static ByteString id(long number) {
+        return ByteString.copyFrom(Longs.toByteArray(number));
+    }
+
+    @Override
+    public SearchAnswer search(Search search) {
+        Selection selection = search.selection();
+        TopTraces top = new TopTraces(TraceOrder.RANDOM, search.traces(), () -> 0, Long.MAX_VALUE);
+        SearchExecutor.of(TraceQl.parseAndValidate(selection.query()))
+                .evaluate(
+                        new SpanTable(TraceColumns.of(spans.build())),
+                        new SearchRequest(
+                                selection.startSeconds() * SECOND,
+                                selection.endSeconds() * SECOND,
+                                search.spans(),
+                                () -> false),
+                        top,
+                        new SearchStats());
+        return new SearchAnswer(top.results(), new QueryWork(1, 1, 0, 0, JobWork.NONE), 0);
+    }
+
+    @Override
+    public SampleAnswer sample(Search search, double maxDataShare) {
+        return SampleAnswer.of(search(search));
+    }
+
+    /** No test needs the attributes of an example. */
+    @Override
+    public TracesData trace(TraceId id, Selection range) {
+        return TracesData.getDefaultInstance();
+    }
+}

@@ -1,0 +1,320 @@
+package io.tempo.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.ByteString;
+
+import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
+import io.opentelemetry.proto.trace.v1.ScopeSpans;
+import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.Status;
+import io.tempo.app.demo.DemoShop;
+import io.tempo.core.testing.Golden;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+
+/** The incidents of the demo shop, solved through the API, the command line and MCP. */
+class DiagnosisTest {
+
+    private static final Instant NOW = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    private static final String ALL = minutes(40, 0);
+    private static final String LARGE_TRACE = "ab".repeat(16);
+
+    @TempDir private static Path folder;
+
+    private static TestTempo tempo;
+    private static TempoClient client;
+    private static String session;
+
+    @BeforeAll
+    static void start() throws Exception {
+        tempo = TestTempo.start(folder, "query_frontend: {mcp_server: {enabled: true}}");
+        client = tempo.client();
+        DemoShop shop = new DemoShop(1, NOW);
+        for (int minute = 40; minute > 0; minute -= 5) {
+            tempo.send(TempoClient.OTLP, shop.traffic(ago(minute), ago(minute - 5)).toByteArray());
+        }
+        tempo.send(TempoClient.OTLP, largeTrace());
+        session =
+                mcp("{\"jsonrpc\": \"2.0\", \"id\": 1, \"method\": \"initialize\", \"params\": {}}")
+                        .headers()
+                        .firstValue("Mcp-Session-Id")
+                        .orElseThrow();
+    }
+
+    @AfterAll
+    static void stop() {
+        client.close();
+        tempo.close();
+    }
+
+    @Test
+    void groupsKeepFailuresApartFromHandledErrors() throws Exception {
+        JsonNode report = client.json("/api/errors?step=5m&" + ALL);
+        assertThat(report.path("groups"))
+                .extracting(group -> group.path("peer").asText(), DiagnosisTest::isHarmless)
+                .extracting(Object::toString)
+                .containsExactly(
+                        "(\"bank.example\", false)",
+                        "(\"orders-db\", false)",
+                        "(\"coupons.example\", true)",
+                        "(\"redis\", true)");
+        assertThat(report.at("/groups/2/message").asText())
+                .isEqualTo("HTTP 404 from coupons.example");
+        assertThat(report.path("failedRequests").asInt())
+                .isEqualTo(matches("{ nestedSetParent < 0 && status = error }"));
+        for (JsonNode group : report.path("groups")) {
+            assertThat(group.path("requests").asInt())
+                    .isEqualTo(matches(group.path("query").asText()))
+                    .isEqualTo(group.path("counts").valueStream().mapToInt(JsonNode::asInt).sum());
+        }
+        // The outage begins with the fourth of the eight steps.
+        assertThat(report.at("/groups/0/counts/3").asInt())
+                .isGreaterThan(10 * report.at("/groups/0/counts/1").asInt());
+    }
+
+    @Test
+    void aGroupSaysWhichTenantIsHitAndNamesNoneIfAllAre() throws Exception {
+        JsonNode groups = client.json("/api/errors?" + ALL).path("groups");
+        String constraint = "/api/errors/" + groups.at("/1/id").asText() + "?" + ALL;
+        for (String query : List.of("", "{ status = error }", "{ status = error } | count() > 1")) {
+            assertThat(client.json(constraint + parameter("q", query)).path("text").asText())
+                    .matches(
+                            "\\d+ requests, all POST /checkout; tenant.id globex 100% \\(others"
+                                    + " \\d\\d%\\); \\d+ users; 1 pod");
+        }
+        JsonNode bank = client.json("/api/errors/" + groups.at("/0/id").asText() + "?" + ALL);
+        assertThat(bank.path("text").asText()).contains("4 tenants").doesNotContain("others");
+        assertThat(client.get("/api/errors/0123?" + ALL).statusCode()).isEqualTo(404);
+    }
+
+    @Test
+    void nowAgainstBeforeNamesTheOutage() throws Exception {
+        JsonNode report = client.json("/api/changes?" + minutes(25, 17));
+        assertThat(report.at("/findings/0/kind").asText()).isEqualTo("errors");
+        assertThat(report.at("/findings/0/service").asText()).isEqualTo("payment");
+        assertThat(report.at("/findings/0/text").asText())
+                .matches(
+                        "payment POST → bank.example: [\\d.]+% → [78]\\d% failed; \\d+ ms → 800"
+                                + " ms");
+        JsonNode node = report.path("tree").path(report.at("/findings/0/nodes/0").asInt());
+        assertThat(node.at("/current/errorShare").asDouble()).isBetween(0.7, 0.9);
+        String example = report.at("/findings/0/example/traceID").asText();
+        assertThat(client.json("/api/v2/traces/" + example + "/cause").at("/cause/spanID"))
+                .isEqualTo(report.at("/findings/0/example/spanID"));
+    }
+
+    @Test
+    void oneVersionAgainstAnotherNamesTheRepeatedQuery() throws Exception {
+        JsonNode findings =
+                changes(
+                                "{ resource.service.version = `2.5.0` }",
+                                "{ resource.service.version = `2.4.4` }")
+                        .path("findings");
+        assertThat(findings.findValuesAsText("service")).containsOnly("cart");
+        assertThat(findings.at("/0/text").asText())
+                .matches("cart SELECT prices → cart-db: 1 → 2\\d calls, \\+1\\d\\d ms");
+        assertThat(findings.at("/0/caller").asText()).isEqualTo("storefront");
+    }
+
+    @Test
+    void aSelectionIsComparedWithTheRestOfTheSameOperation() throws Exception {
+        JsonNode report =
+                changes("{ rootName = `GET /products/{id}` && trace:duration > 300ms }", "{ }");
+        assertThat(report.path("findings")).hasSize(1);
+        assertThat(report.at("/findings/0/operation").asText()).isEqualTo("SELECT stock_movements");
+        assertThat(report.at("/findings/0/before").asDouble()).isBetween(6.0, 8.0);
+        assertThat(report.at("/baseline/sample/sampled").asBoolean()).isTrue();
+        assertThat(
+                        report.at("/baseline/sample/total").asInt()
+                                + report.at("/current/sample/total").asInt())
+                .isCloseTo(matches("{ }"), withinPercentage(10));
+    }
+
+    @Test
+    void whereNothingChangedThereIsNoFinding() throws Exception {
+        assertThat(client.json("/api/changes?" + minutes(33, 26)).path("findings")).isEmpty();
+        assertThat(changes("{ trace:id =~ `.*[0-7]` }", "{ }").path("findings")).isEmpty();
+        assertThat(client.json("/api/changes?" + ALL).path("warnings").toString())
+                .contains("The baseline has no traces.");
+    }
+
+    @Test
+    void mistakesAreNamed() throws Exception {
+        assertThat(refusal("/api/changes?baselineStart=5")).contains("baseline", "together");
+        assertThat(refusal("/api/changes?" + parameter("baselineQ", "{")))
+                .contains("baseline", "parse");
+        assertThat(refusal("/api/errors?" + parameter("q", "{ } | rate()")))
+                .contains("metrics query");
+        assertThat(refusal("/api/errors?step=often")).contains("step");
+    }
+
+    @Test
+    void aTraceThatIsSentHasTheSameCauseAsOneThatIsStored() throws Exception {
+        String stored = client.get("/api/v2/traces/" + LARGE_TRACE + "/cause").body();
+        assertThat(stored).contains("row 1234 is locked");
+        assertThat(post("/api/v2/traces/cause", TempoClient.OTLP, largeTrace()).body())
+                .isEqualTo(stored);
+        assertThat(post("/api/v2/traces/cause", "application/json", largeTrace()).statusCode())
+                .isEqualTo(400);
+        assertThat(client.get("/api/v2/traces/1/cause").statusCode()).isEqualTo(404);
+    }
+
+    @Test
+    void theCommandLineAndMcpGiveTheAnswersOfTheApi() throws Exception {
+        JsonNode changes = client.json("/api/changes?" + minutes(25, 17));
+        String finding = changes.at("/findings/0/text").asText();
+        assertThat(command("changes", "--tree").replace("->", "→"))
+                .contains(" 1. " + finding, "SELF TIME");
+        assertThat(tool("get-changes").at("/findings/0/text").asText()).isEqualTo(finding);
+
+        String group = client.json("/api/errors?" + minutes(25, 17)).at("/groups/0/id").asText();
+        String hit =
+                client.json("/api/errors/" + group + "?" + minutes(25, 17)).path("text").asText();
+        assertThat(command("errors")).contains(group, "payment POST to bank.example");
+        assertThat(command("errors", "--group", group)).contains(hit);
+        assertThat(tool("get-errors").at("/groups/0/id").asText()).isEqualTo(group);
+        assertThat(tool("get-errors", "group_id", group).path("text").asText()).isEqualTo(hit);
+    }
+
+    @Test
+    void aLargeTraceIsShortenedToItsCauseAndSaysHowToGetTheRest() throws Exception {
+        JsonNode answer = tool("get-trace", "trace_id", LARGE_TRACE);
+        List<String> names = answer.path("trace").findValuesAsText("name");
+        assertThat(names).contains("import", "row 1234", "row 2999").doesNotContain("row 7");
+        assertThat(answer.path("omitted").asText()).contains("of 3000 spans", "query");
+
+        JsonNode some = tool("get-trace", "trace_id", LARGE_TRACE, "query", "{ name = `row 7` }");
+        assertThat(some.path("trace").findValuesAsText("name")).containsOnly("", "row 7");
+        assertThat(some.has("omitted")).isFalse();
+        assertThat(some.path("cause")).isEqualTo(answer.path("cause"));
+    }
+
+    @Test
+    void manySeriesAreShortenedToo() throws Exception {
+        JsonNode answer = tool("traceql-metrics-range", "query", "{ } | rate() by (span.user.id)");
+        assertThat(answer.path("series")).isNotEmpty();
+        assertThat(answer.path("omitted").asText()).contains("more entries of series", "topk");
+    }
+
+    private static boolean isHarmless(JsonNode group) {
+        return group.path("failed").asInt() == 0;
+    }
+
+    private static Instant ago(int minutes) {
+        return NOW.minus(Duration.ofMinutes(minutes));
+    }
+
+    private static String minutes(int from, int to) {
+        return "start=" + ago(from).getEpochSecond() + "&end=" + ago(to).getEpochSecond();
+    }
+
+    private static String parameter(String name, String value) {
+        return "&" + name + "=" + TestTempo.encode(value);
+    }
+
+    private static int matches(String query) throws Exception {
+        return client.json("/api/search?limit=10000&" + ALL + parameter("q", query))
+                .path("traces")
+                .size();
+    }
+
+    private static JsonNode changes(String query, String baseline) throws Exception {
+        return client.json(
+                "/api/changes?" + ALL + parameter("q", query) + parameter("baselineQ", baseline));
+    }
+
+    private static String refusal(String path) throws Exception {
+        HttpResponse<String> response = client.get(path);
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(400);
+        return response.body();
+    }
+
+    /** Runs {@code tempo query} on the time of the outage. */
+    private static String command(String... arguments) {
+        List<String> all = new ArrayList<>(List.of("query"));
+        all.addAll(List.of(arguments));
+        all.addAll(List.of("--url", tempo.http("").toString()));
+        all.addAll(List.of("--start", ago(25).toString(), "--end", ago(17).toString()));
+        Outcome outcome = Outcome.of(all.toArray(String[]::new));
+        assertThat(outcome.code()).as(outcome.err()).isZero();
+        return outcome.out();
+    }
+
+    /** Calls a tool on the time of the outage; its whole response must fit a model. */
+    private static JsonNode tool(String name, String... arguments) throws Exception {
+        ObjectNode message = JsonNodeFactory.instance.objectNode();
+        message.put("jsonrpc", "2.0").put("id", 2).put("method", "tools/call");
+        ObjectNode given = message.putObject("params").put("name", name).putObject("arguments");
+        given.put("start", ago(25).toString()).put("end", ago(17).toString());
+        for (int i = 0; i < arguments.length; i += 2) {
+            given.put(arguments[i], arguments[i + 1]);
+        }
+        String body = mcp(message.toString(), "Mcp-Session-Id", session).body();
+        assertThat(body.getBytes(StandardCharsets.UTF_8).length).isLessThan(50_000);
+        assertThat(body).doesNotContain("isError");
+        return Golden.parse(Golden.parse(body).at("/result/content/0/text").asText());
+    }
+
+    private static HttpResponse<String> mcp(String message, String... headers) throws Exception {
+        return post(
+                "/api/mcp", "application/json", message.getBytes(StandardCharsets.UTF_8), headers);
+    }
+
+    private static HttpResponse<String> post(
+            String path, String type, byte[] body, String... headers) throws Exception {
+        HttpRequest.Builder request =
+                client.request(path)
+                        .header("Content-Type", type)
+                        .POST(HttpRequest.BodyPublishers.ofByteArray(body));
+        if (headers.length > 0) {
+            request.headers(headers);
+        }
+        return client.http().send(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+
+    /** An import, long before the shop's traces. Later rows take longer, and one fails. */
+    private static byte[] largeTrace() {
+        long start = ago(100).toEpochMilli() * 1_000_000;
+        ExportTraceServiceRequest.Builder request = ExportTraceServiceRequest.newBuilder();
+        ScopeSpans.Builder spans = request.addResourceSpansBuilder().addScopeSpansBuilder();
+        for (int row = 0; row < 3000; row++) {
+            Span.Builder span =
+                    spans.addSpansBuilder()
+                            .setTraceId(ByteString.copyFrom(HexFormat.of().parseHex(LARGE_TRACE)))
+                            .setSpanId(spanId(row))
+                            .setParentSpanId(row == 0 ? ByteString.EMPTY : spanId(0))
+                            .setName(row == 0 ? "import" : "row " + row)
+                            .setStartTimeUnixNano(start)
+                            .setEndTimeUnixNano(start + (row == 0 ? 3000 : row) * 1000L);
+            if (row == 0 || row == 1234) {
+                span.getStatusBuilder()
+                        .setCode(Status.StatusCode.STATUS_CODE_ERROR)
+                        .setMessage(row == 0 ? "" : "row 1234 is locked");
+            }
+        }
+        return request.build().toByteArray();
+    }
+
+    private static ByteString spanId(int row) {
+        return ByteString.copyFrom(HexFormat.of().parseHex(HexFormat.of().toHexDigits(row + 1L)));
+    }
+}
