@@ -1,6 +1,7 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.tasks.Warnings;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,6 +22,7 @@ import java.util.stream.IntStream;
  */
 final class IndexReads {
     private static final Logger log = LoggerFactory.getLogger(IndexReads.class);
+    private static final Warnings WARNINGS = new Warnings(IndexReads.class);
     private static final int CONCURRENT_READS = 64;
     private static final long CHECK_MILLIS = 50;
 
@@ -58,7 +60,10 @@ final class IndexReads {
                         } catch (NoSuchObjectException e) {
                             log.debug("an index file was deleted: {}", e.getMessage());
                         } catch (IOException | RuntimeException e) {
-                            log.warn("reading an index failed, will scan: {}", e.toString());
+                            WARNINGS.warn(
+                                    e.getClass(),
+                                    "reading an index failed, will scan: {}",
+                                    e.toString());
                         } finally {
                             left.countDown();
                         }
@@ -87,7 +92,10 @@ final class IndexReads {
                 pending = left.getCount();
                 since = System.nanoTime();
             } else if (System.nanoTime() - since > PATIENCE.toNanos()) {
-                log.warn("reading indexes takes over {} s, will scan", PATIENCE.toSeconds());
+                WARNINGS.warn(
+                        PATIENCE,
+                        "reading indexes takes over {} s, will scan",
+                        PATIENCE.toSeconds());
                 return;
             }
         }

@@ -445,7 +445,7 @@ public final class FrontendKit {
         return new CutOutline(Arrays.copyOf(starts, found.outline().count()), found.isCut());
     }
 
-    private static final class NothingRecent implements RecentData {
+    static final class NothingRecent implements RecentData {
         @Override
         public RecentView open(TenantId tenant) {
             return new RecentView() {

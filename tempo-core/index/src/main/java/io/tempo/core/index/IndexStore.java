@@ -17,6 +17,7 @@ import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectOutput;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.tasks.Warnings;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,6 +65,7 @@ public final class IndexStore {
     private final ObjectStore objects;
     private final long cacheBytes;
     private final IndexCache cache;
+    private final Warnings warnings = new Warnings(IndexStore.class);
 
     private record ReadCatalog(IndexCatalog catalog, long readNanos) implements Weighed {
         @Override
@@ -268,7 +270,7 @@ public final class IndexStore {
         } catch (NoSuchObjectException e) {
             log.debug("{} was deleted while it was listed", object.key());
         } catch (DamagedIndexException | IndexVersionException e) {
-            log.warn("{}", e.getMessage());
+            warnings.warn(object.key(), "{}", e.getMessage());
             found.add(unread);
         }
     }
@@ -318,7 +320,8 @@ public final class IndexStore {
             if (Thread.currentThread().isInterrupted()) {
                 throw e;
             }
-            log.warn("reading {} failed, queries scan the blocks: {}", key, e.getMessage());
+            warnings.warn(
+                    CATALOG, "reading {} failed, queries scan the blocks: {}", key, e.getMessage());
         }
         forgetRemoved(before, catalog);
         return new ReadCatalog(catalog, System.nanoTime());

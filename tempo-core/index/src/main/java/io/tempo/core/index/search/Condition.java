@@ -2,6 +2,7 @@ package io.tempo.core.index.search;
 
 import io.tempo.core.model.TraceId;
 import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.engine.TextComparison;
 
@@ -33,6 +34,9 @@ public sealed interface Condition {
      */
     record Comparison(String field, Operator operator, Static literal, TextComparison text)
             implements Condition {}
+
+    /** Each word is in some value. None of them can be an id. */
+    record HasWords(SearchWords words) implements Condition {}
 
     /** There are spans of this trace. */
     record HasTrace(TraceId id) implements Condition {}

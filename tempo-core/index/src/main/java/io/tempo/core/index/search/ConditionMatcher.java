@@ -6,7 +6,6 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.search.Condition.Comparison;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.storage.Concurrently;
-import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Static;
 
@@ -49,6 +48,7 @@ final class ConditionMatcher {
                 yield kept;
             }
             case Comparison comparison -> compare(comparison, among);
+            case Condition.HasWords words -> WordMatcher.matching(file, words.words(), among);
             case Condition.HasTrace trace ->
                     byNeedles(Needles.hash(trace.id()), among, summary.coverage().traceIds());
         };
@@ -74,6 +74,7 @@ final class ConditionMatcher {
                 yield comparison.operator() == Operator.EQUAL
                         && field.present().equals(field.unlisted());
             }
+            case Condition.HasWords _ -> false;
             case Condition.HasTrace _ -> true;
         };
     }
@@ -108,18 +109,18 @@ final class ConditionMatcher {
             kept.or(RowGroups.both(present, field.encoded()));
         }
         BitSet hashed = new BitSet();
-        if (comparison.operator() == Operator.EQUAL && !isDuration(comparison.field())) {
+        if (comparison.operator() == Operator.EQUAL && !FieldNames.isDuration(comparison.field())) {
             hashed.or(RowGroups.without(unlisted, field.unhashed()));
             hashed.or(RowGroups.both(unknown, summary.coverage().values()));
             kept.or(byNeedles(hash(comparison.literal()), hashed, hashed));
         }
-        kept.or(byBounds(comparison, RowGroups.without(unlisted, hashed)));
+        unlisted.andNot(hashed);
+        kept.or(
+                comparison.text() != null
+                        ? RowGroups.both(unlisted, field.text())
+                        : byBounds(comparison, unlisted));
         kept.or(RowGroups.without(unknown, hashed));
         return kept;
-    }
-
-    private static boolean isDuration(String field) {
-        return FieldNames.DURATIONS.keySet().stream().map(Intrinsic::text).anyMatch(field::equals);
     }
 
     private static long hash(Static literal) {

@@ -16,6 +16,7 @@ import io.tempo.core.traceql.MetricsMath;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.SpansetExpression;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
@@ -122,6 +123,8 @@ public final class Conditions {
                 ofExpression(operand);
                 yield Condition.ALWAYS;
             }
+            case FieldExpression.Words(SearchWords words, _) ->
+                    words.hasIds() ? Condition.ALWAYS : new Condition.HasWords(words);
             case Literal _, Field _ -> Condition.ALWAYS;
             default -> failing();
         };

@@ -176,6 +176,7 @@ final class FieldCollector {
             presence.present().set(0);
             presence.unlisted().set(0, !isListed);
             presence.unhashed().set(0, !isHashed);
+            presence.text().set(0, hasText);
             presence.encoded().set(0, hasEncoded);
             FieldValues values = new FieldValues();
             if (isListed) {

@@ -50,6 +50,10 @@ final class FieldNames {
         return scope.name().toLowerCase(Locale.ROOT) + '.';
     }
 
+    static boolean isDuration(String name) {
+        return DURATIONS.keySet().stream().map(Intrinsic::text).anyMatch(name::equals);
+    }
+
     /** The names under which a field's values are; none if summaries do not have the field. */
     static List<String> of(Field field) {
         return switch (field) {

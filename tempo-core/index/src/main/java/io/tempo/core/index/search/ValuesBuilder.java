@@ -25,10 +25,10 @@ import java.util.List;
  * of finished row groups wait encoded, in about two bytes each. Not thread-safe.
  */
 final class ValuesBuilder implements IndexPart.Builder {
-    /** A needle is allowed for so many bytes of data, which keeps them at about 6% of a block. */
-    private static final int DATA_BYTES_PER_NEEDLE = 32;
+    /** A needle is allowed for so many bytes of data, which keeps them under 5% of a block. */
+    private static final int DATA_BYTES_PER_NEEDLE = 40;
 
-    private static final int MIN_NEEDLES = 4096;
+    private static final int MIN_NEEDLES = 8192;
 
     /** Likewise a byte of listed values, which compress to about a third. */
     private static final int DATA_BYTES_PER_VALUE_BYTE = 32;

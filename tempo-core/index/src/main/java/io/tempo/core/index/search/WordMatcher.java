@@ -1,0 +1,69 @@
+package io.tempo.core.index.search;
+
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.model.ValueType;
+import io.tempo.core.traceql.SearchWords;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.stream.IntStream;
+
+/**
+ * Finds the row groups that may have all words of {@code words("…")}. A word is a part of a text,
+ * so needles do not help: only a row group whose texts are all listed can be excluded.
+ */
+final class WordMatcher {
+    /** More stored bytes of values are not read for this. */
+    private static final long MAX_BYTES = 1 << 20;
+
+    private WordMatcher() {}
+
+    /** Those of some row groups that may have the words; a new set. */
+    static BitSet matching(IndexFile file, SearchWords words, BitSet among) throws IOException {
+        Summary summary = Summary.of(file);
+        BitSet listed = RowGroups.both(among, summary.coverage().fields());
+        for (Summary.Field field : summary.fields().values()) {
+            listed.andNot(RowGroups.both(field.presence().unlisted(), field.presence().text()));
+            listed.andNot(field.presence().encoded());
+        }
+        int pages = file.pageCount(Summary.VALUES_PART);
+        long bytes =
+                IntStream.range(0, pages)
+                        .mapToLong(page -> file.pageBytes(Summary.VALUES_PART, page))
+                        .sum();
+        BitSet kept = RowGroups.copy(among);
+        if (listed.isEmpty() || bytes > MAX_BYTES) {
+            return kept;
+        }
+        file.prefetch(Summary.VALUES_PART, 0, pages);
+        long[] found = new long[file.rowGroups()];
+        for (var field : summary.fields().entrySet()) {
+            if (!FieldNames.isDuration(field.getKey())) {
+                add(found, field.getValue().presence().unlisted(), words.numbers());
+                summary.values(file, field.getKey())
+                        .values()
+                        .forEach((value, rowGroups) -> add(found, rowGroups, in(value, words)));
+            }
+        }
+        listed.stream()
+                .filter(rowGroup -> (found[rowGroup] | words.ofFailure()) != words.all())
+                .forEach(kept::clear);
+        return kept;
+    }
+
+    private static long in(Scalar value, SearchWords words) {
+        return switch (value.type()) {
+            case ValueType.STRING ->
+                    words.inText(value.text().toByteArray(), 0, value.text().size());
+            case ValueType.INT -> words.equalTo(value.bits());
+            case ValueType.DOUBLE -> words.equalTo(value.number());
+            default -> 0;
+        };
+    }
+
+    private static void add(long[] found, BitSet rowGroups, long words) {
+        if (words != 0) {
+            rowGroups.stream().forEach(rowGroup -> found[rowGroup] |= words);
+        }
+    }
+}

@@ -1,0 +1,150 @@
+package io.tempo.core.index;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.BlockVersion;
+import io.tempo.core.block.BlockWriter;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.search.Conditions;
+import io.tempo.core.index.search.IndexSearch;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.testing.MemoryObjectStore;
+import io.tempo.core.testing.TestSpans;
+import io.tempo.core.traceql.TraceQl;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.LocalDate;
+import java.util.BitSet;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+
+final class IndexStoreTest {
+    private static final TenantId TENANT = new TenantId("shop");
+    private static final LocalDate DAY = LocalDate.of(2026, 1, 31);
+    private static final long MEMORY = 32 << 20;
+
+    private final MemoryObjectStore objects = new MemoryObjectStore();
+    private final BlockStore blocks = new BlockStore(objects, 1 << 20, 1 << 20, new ColumnCache(0));
+    private final IndexStore indexes = new IndexStore(blocks, 1 << 24);
+
+    /** A block whose spans have the ids {@code <number>-0}, {@code <number>-1}, … */
+    private BlockMeta block(int number, int spans) throws IOException {
+        TestSpans out = new TestSpans();
+        for (int span = 0; span < spans; span++) {
+            out.begin(1 + span / 10, 1 + span, 0)
+                    .time(1_000_000_000L, 1)
+                    .attribute("id", number + "-" + span)
+                    .end();
+        }
+        UUID id = new UUID(0, number);
+        return BlockWriter.write(
+                out.columns(),
+                BlockSpec.of(id, TENANT.value(), BlockVersion.VPARQUET5),
+                name ->
+                        new ByteArrayOutputStream() {
+                            @Override
+                            public void close() {
+                                objects.put(BlockStore.key(TENANT, id, name), toByteArray());
+                            }
+                        });
+    }
+
+    private IndexEntry index(BlockMeta meta) throws IOException {
+        return indexes.writeBlockIndex(meta, MEMORY, () -> false);
+    }
+
+    private IndexEntry day(BlockMeta... members) throws IOException {
+        return indexes.writeDayFile(TENANT, DAY, List.of(members), MEMORY, () -> false);
+    }
+
+    private int[] matching(IndexEntry entry, String query) throws IOException {
+        IndexFile file = indexes.open(entry);
+        BitSet all = new BitSet();
+        all.set(0, file.rowGroups());
+        return new IndexSearch(file)
+                        .matching(all, IndexSearch.Window.NONE, Conditions.of(TraceQl.parse(query)))
+                        .stream()
+                        .toArray();
+    }
+
+    @Test
+    void anotherProcessFindsThePublishedFiles() throws IOException {
+        BlockMeta first = block(1, 10);
+        IndexEntry own = index(first);
+        IndexEntry day = day(first);
+        IndexEntry later = index(block(2, 10));
+        IndexCatalog surveyed = indexes.survey(TENANT);
+        assertThat(surveyed.entries()).containsExactlyInAnyOrder(own, day, later);
+        assertThat(indexes.catalog(TENANT)).isEqualTo(IndexCatalog.EMPTY);
+
+        indexes.publish(TENANT, surveyed);
+        IndexCatalog found = new IndexStore(blocks, 1 << 20).catalog(TENANT);
+        assertThat(found).isEqualTo(surveyed).isEqualTo(indexes.catalog(TENANT));
+        assertThat(found.fileOf(first.blockId())).contains(day);
+        assertThat(found.fileOf(new UUID(0, 2))).contains(later);
+        assertThat(day.day()).contains(DAY);
+        assertThat(indexes.tenants()).containsExactly(TENANT);
+        assertThat(blocks.tenants()).containsExactly(TENANT);
+    }
+
+    @Test
+    void aDamagedCatalogIsEmpty() throws IOException {
+        indexes.publish(TENANT, IndexCatalog.EMPTY.with(index(block(1, 10))));
+        byte[] bytes = objects.get("@index/shop/catalog");
+        bytes[bytes.length / 2] ^= 1;
+        objects.put("@index/shop/catalog", bytes);
+        assertThat(indexes.catalog(TENANT)).isEqualTo(IndexCatalog.EMPTY);
+    }
+
+    @Test
+    void aDayWithMoreValuesThanItListsFindsThemByNeedles() throws IOException {
+        BlockMeta[] members = new BlockMeta[12];
+        for (int i = 0; i < members.length; i++) {
+            members[i] = block(i, 1000);
+            index(members[i]);
+        }
+        IndexEntry day = day(members);
+        for (int i = 0; i < members.length; i++) {
+            assertThat(matching(day, "{ .id = \"" + i + "-" + 83 * i + "\" }")).containsExactly(i);
+        }
+        assertThat(matching(day, "{ .id = \"1-1000\" }")).isEmpty();
+        assertThat(matching(day, "{ .id =~ \"x.*\" }")).hasSize(members.length);
+    }
+
+    @Test
+    void aDayLeavesOutDamagedIndexesAndDeletesThem() throws IOException {
+        BlockMeta[] members = {
+            block(0, 10), block(1, 10), block(2, 10), block(3, 10), block(4, 10)
+        };
+        IndexEntry good = index(members[0]);
+        String cutKey = index(members[1]).key();
+        objects.put(cutKey, new byte[40]);
+        String flippedKey = index(members[2]).key();
+        byte[] flipped = objects.get(flippedKey);
+        flipped[3] ^= 1;
+        objects.put(flippedKey, flipped);
+        index(members[3]);
+        members[3] = block(3, 20);
+
+        IndexEntry day = day(members);
+        assertThat(day.blocks()).containsExactly(members[0].blockId());
+        assertThat(indexes.survey(TENANT).entries()).containsExactlyInAnyOrder(good, day);
+    }
+
+    @Test
+    void cancelledWorkLeavesNoFile() throws IOException {
+        BlockMeta meta = block(1, 10);
+        assertThatThrownBy(() -> indexes.writeBlockIndex(meta, MEMORY, () -> true))
+                .isInstanceOf(CancellationException.class);
+        assertThat(indexes.survey(TENANT).entries()).isEmpty();
+    }
+}

@@ -1,0 +1,163 @@
+package io.tempo.querier.frontend;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.core.block.BlockLineage;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.BlockVersion;
+import io.tempo.core.block.BlockWriter;
+import io.tempo.core.block.merge.BlockMerger;
+import io.tempo.core.block.merge.DropFilter;
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.testing.MemoryObjectStore;
+import io.tempo.querier.Querier;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/** Blocks with index files in memory, and query-frontends over them. */
+final class IndexKit {
+    static final TenantId TENANT = TenantId.SINGLE_TENANT;
+    static final long MEMORY_BYTES = 64 << 20;
+
+    private static final QueryFrontendConfig CONFIG = ConfigLoader.fromYaml("{}").queryFrontend();
+
+    final MemoryObjectStore objects = new MemoryObjectStore();
+    final List<BlockMeta> live = new ArrayList<>();
+
+    private final BlockStore store = new BlockStore(objects, 1 << 24, 1 << 24, new ColumnCache(0));
+    final IndexStore indexes = new IndexStore(store, 1 << 24);
+    private long ids;
+
+    /** A query-frontend with a querier, whose caches are empty at first. */
+    final class Server implements AutoCloseable {
+        final BucketReads reads = new BucketReads();
+        final QueryFrontend frontend;
+
+        private final JobQueue queue;
+        private final LocalWorkers workers;
+
+        Server(long indexCacheBytes) {
+            BlockStore own =
+                    new BlockStore(reads.over(objects), 1 << 26, 1 << 24, new ColumnCache(1 << 26));
+            BlockList list = new BlockList(Clock.systemUTC());
+            live.forEach(meta -> list.add(TENANT, meta));
+            FrontendMetrics metrics = new FrontendMetrics(new SimpleMeterRegistry());
+            queue = new JobQueue(CONFIG.maxOutstandingPerTenant(), metrics);
+            frontend =
+                    new QueryFrontend(
+                            new RecentSource.InProcess(new FrontendKit.NothingRecent()),
+                            list,
+                            new IndexStore(own, indexCacheBytes),
+                            queue,
+                            CONFIG,
+                            Duration.ZERO,
+                            new MemoryBudget(1L << 30),
+                            metrics,
+                            Clock.systemUTC());
+            workers = new LocalWorkers(queue, new Querier(own), 2);
+        }
+
+        @Override
+        public void close() {
+            queue.close();
+            workers.close();
+        }
+    }
+
+    Server server() {
+        return new Server(32 << 20);
+    }
+
+    BlockSpec spec(BlockVersion version) {
+        return BlockSpec.of(new UUID(1, ++ids), TENANT.value(), version);
+    }
+
+    BlockMeta write(SpanColumns spans) throws IOException {
+        return write(spans, spec(BlockVersion.VPARQUET5));
+    }
+
+    /** Stores a live block, in place of any with its id. */
+    BlockMeta write(SpanColumns spans, BlockSpec spec) throws IOException {
+        BlockMeta meta =
+                BlockWriter.write(
+                        spans,
+                        spec,
+                        name ->
+                                new ByteArrayOutputStream() {
+                                    @Override
+                                    public void close() {
+                                        objects.put(
+                                                BlockStore.key(TENANT, spec.blockId(), name),
+                                                toByteArray());
+                                    }
+                                });
+        store.forget(TENANT, meta.blockId());
+        live.removeIf(other -> other.blockId().equals(meta.blockId()));
+        live.add(meta);
+        return meta;
+    }
+
+    /**
+     * Replaces blocks by a merged one. Their files stay.
+     *
+     * @param dropped traces to leave out; null for none
+     */
+    void merge(List<BlockMeta> inputs, DropFilter dropped) throws IOException {
+        List<BlockReader> readers = new ArrayList<>();
+        for (BlockMeta input : inputs) {
+            readers.add(store.open(input));
+        }
+        BlockSpec spec =
+                spec(BlockVersion.VPARQUET5)
+                        .withRowGroupBytes(100_000)
+                        .withLineage(BlockLineage.of(inputs, Instant.EPOCH, Duration.ZERO));
+        BlockMeta merged = new BlockMerger(spec, dropped, store::create).merge(readers).meta();
+        live.removeAll(inputs);
+        if (merged != null) {
+            store.publish(merged);
+            live.add(merged);
+        }
+    }
+
+    void index(BlockMeta meta, long memoryBytes) throws IOException {
+        indexes.writeBlockIndex(meta, memoryBytes, () -> false);
+    }
+
+    /** Makes a day file for each day from the indexes that the live blocks have. */
+    void writeDayFiles(long memoryBytes) throws IOException {
+        for (var day : live.stream().collect(groupingBy(IndexStore::dayOf)).entrySet()) {
+            indexes.writeDayFile(TENANT, day.getKey(), day.getValue(), memoryBytes, () -> false);
+        }
+    }
+
+    void publish() throws IOException {
+        indexes.publish(TENANT, indexes.survey(TENANT));
+    }
+
+    /** Makes and publishes the indexes of all blocks, and the day files. */
+    void indexAll() throws IOException {
+        for (BlockMeta meta : live) {
+            index(meta, MEMORY_BYTES);
+        }
+        writeDayFiles(MEMORY_BYTES);
+        publish();
+    }
+}

@@ -1,0 +1,284 @@
+package io.tempo.querier.frontend;
+
+import static io.tempo.querier.frontend.IndexKit.MEMORY_BYTES;
+import static io.tempo.querier.frontend.IndexKit.TENANT;
+import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.BlockVersion;
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.IndexEntry;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.TraceQlException;
+import io.tempo.core.traceql.engine.TraceQlEvaluationException;
+import io.tempo.core.traceql.metrics.MetricsRequest;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.TagNamesTask;
+import io.tempo.querier.job.TagValuesTask;
+
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.statistics.Statistics;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+
+/** Queries have the same answers with and without indexes, whatever state these are in. */
+final class IndexProperties {
+    private static final int QUESTIONS = 60;
+
+    /** What a query found, and how many jobs that took. */
+    private record Outcome(Object found, QueryWork work) {}
+
+    private record Question(String text, Asking asking) {}
+
+    @FunctionalInterface
+    private interface Asking {
+        Outcome ask(QueryFrontend frontend, boolean usesIndex) throws InterruptedException;
+    }
+
+    @Property(tries = 25, shrinking = ShrinkingMode.OFF)
+    void anIndexNeverChangesAnAnswer(@ForAll long seed) throws Exception {
+        Random random = new Random(seed);
+        RandomBlocks data = new RandomBlocks(random);
+        IndexKit kit = new IndexKit();
+        writeBlocks(kit, data, random);
+        writeIndexes(kit, random);
+        changeBlocks(kit, data, random);
+        damageIndexes(kit, random);
+        try (IndexKit.Server server = kit.server()) {
+            for (int i = 0; i < QUESTIONS; i++) {
+                compare(server.frontend, question(data, random));
+            }
+        }
+        Statistics.coverage(cases -> cases.check("fewer jobs").percentage(p -> p > 15));
+    }
+
+    private static void compare(QueryFrontend frontend, Question question)
+            throws InterruptedException {
+        Outcome scanned = outcome(frontend, question, false);
+        Outcome indexed = outcome(frontend, question, true);
+        assertThat(indexed.found).as(question.text).isEqualTo(scanned.found);
+        if (scanned.work == null) {
+            Statistics.collect("error");
+        } else {
+            assertThat(indexed.work.unreadable()).as(question.text).isEmpty();
+            Statistics.collect(indexed.work.jobs() < scanned.work.jobs() ? "fewer jobs" : "others");
+        }
+    }
+
+    private static Outcome outcome(QueryFrontend frontend, Question question, boolean usesIndex)
+            throws InterruptedException {
+        try {
+            return question.asking.ask(frontend, usesIndex);
+        } catch (TraceQlException | TraceQlEvaluationException e) {
+            return new Outcome(e.getClass(), null);
+        }
+    }
+
+    private static void writeBlocks(IndexKit kit, RandomBlocks data, Random random)
+            throws IOException {
+        for (int blocks = 3 + random.nextInt(6); blocks > 0; blocks--) {
+            boolean large = random.nextInt(6) == 0;
+            SpanColumns spans = data.spans(large);
+            for (int copies = random.nextInt(6) == 0 ? 2 : 1; copies > 0; copies--) {
+                BlockSpec spec =
+                        kit.spec(
+                                random.nextInt(4) == 0
+                                        ? BlockVersion.VPARQUET4
+                                        : BlockVersion.VPARQUET5);
+                boolean isCut = random.nextInt(3) == 0;
+                kit.write(spans, isCut ? spec.withRowGroupBytes(large ? 100_000 : 2000) : spec);
+            }
+        }
+        if (random.nextBoolean()) {
+            kit.merge(List.copyOf(kit.live.subList(0, 2)), null);
+        }
+    }
+
+    /** With little memory, parts are left out. */
+    private static void writeIndexes(IndexKit kit, Random random) throws IOException {
+        for (BlockMeta meta : kit.live) {
+            if (random.nextInt(8) > 0) {
+                kit.index(meta, random.nextInt(4) > 0 ? MEMORY_BYTES : 1L << random.nextInt(8, 22));
+            }
+        }
+        if (random.nextInt(3) > 0) {
+            kit.writeDayFiles(random.nextInt(4) > 0 ? MEMORY_BYTES : 1L << random.nextInt(14, 20));
+        }
+        kit.publish();
+    }
+
+    /** Day files and the catalog still have the blocks as they were. */
+    private static void changeBlocks(IndexKit kit, RandomBlocks data, Random random)
+            throws IOException {
+        switch (random.nextInt(5)) {
+            case 0 -> kit.merge(List.copyOf(kit.live.subList(0, 2)), null);
+            case 1 -> kit.merge(List.of(kit.live.getFirst()), IndexProperties::oddTraces);
+            case 2 ->
+                    kit.write(
+                            data.spans(false),
+                            BlockSpec.of(
+                                    kit.live.getFirst().blockId(),
+                                    TENANT.value(),
+                                    BlockVersion.VPARQUET5));
+            default -> {}
+        }
+    }
+
+    /** What a redaction drops. */
+    private static BitSet oddTraces(TraceTable table) {
+        BitSet odd = new BitSet();
+        for (int trace = 0; trace < table.traceCount(); trace++) {
+            odd.set(trace, table.traceId(trace).low() % 2 == 1);
+        }
+        return odd;
+    }
+
+    private static void damageIndexes(IndexKit kit, Random random) throws IOException {
+        for (IndexEntry entry : kit.indexes.survey(TENANT).entries()) {
+            byte[] bytes = kit.objects.get(entry.key());
+            int at = random.nextInt(bytes.length);
+            switch (random.nextInt(16)) {
+                case 0 -> kit.objects.delete(entry.key());
+                case 1 -> kit.objects.put(entry.key(), Arrays.copyOf(bytes, at));
+                case 2 -> {
+                    bytes[at] ^= (byte) (1 << random.nextInt(8));
+                    kit.objects.put(entry.key(), bytes);
+                }
+                default -> {}
+            }
+        }
+    }
+
+    private static Question question(RandomBlocks data, Random random) {
+        long[] window = data.window();
+        Question question =
+                switch (random.nextInt(10)) {
+                    case 0 -> trace(new TraceId(0, data.traceId()));
+                    case 1 -> names(data, random, window);
+                    case 2, 3 -> values(data, random, window);
+                    case 4, 5 -> metrics(data.metrics(), random, window);
+                    default -> search(data, random, window);
+                };
+        return new Question(question.text + " in " + Arrays.toString(window), question.asking);
+    }
+
+    private static Question search(RandomBlocks data, Random random, long[] window) {
+        String query = data.search();
+        // With or without indexes, a search that ends early depends on the order in which its jobs
+        // end if it can fail, or if the parts of a trace start at different times.
+        boolean mayFail = query.contains("!") || query.contains("/") || query.contains("= span");
+        int limit = mayFail || data.splitsTraces() ? 100_000 : 1 + random.nextInt(8);
+        SearchTask.Limits limits = new SearchTask.Limits(window[0], window[1], limit, 3, 1L << 30);
+        return new Question(
+                query + " limit " + limit,
+                (frontend, usesIndex) -> {
+                    SearchTask task =
+                            new SearchTask(
+                                    new SearchTask.Question.TraceQlQuery(hinted(query, usesIndex)),
+                                    limits);
+                    SearchAnswer answer = frontend.search(FrontendKit.query(), task, unwanted());
+                    return new Outcome(
+                            answer.traces().stream()
+                                    .map(trace -> trace.toProto(true).toByteString())
+                                    .toList(),
+                            answer.work());
+                });
+    }
+
+    private static Question metrics(String query, Random random, long[] window) {
+        long step = (random.nextBoolean() ? 7200 : 5000 + random.nextInt(9000)) * 1_000_000_000L;
+        MetricsRequest request =
+                new MetricsRequest(TimeAxis.range(window[0], window[1], step), false, 0, 1L << 30);
+        return new Question(
+                query + " step " + step,
+                (frontend, usesIndex) -> {
+                    SeriesTask task = new SeriesTask(hinted(query, usesIndex), request);
+                    MetricsAnswer answer =
+                            frontend.metrics(FrontendKit.query(), task, 0, unwanted());
+                    return new Outcome(
+                            answer.series().stream()
+                                    .map(series -> series.toTimeSeries(answer.axis()))
+                                    .toList(),
+                            answer.work());
+                });
+    }
+
+    private static String hinted(String query, boolean usesIndex) {
+        return usesIndex ? query : query + " with (index=false)";
+    }
+
+    private static Question names(RandomBlocks data, Random random, long[] window) {
+        SpanFilter filter = tagFilter(data, random);
+        int limit = random.nextInt(3) == 0 ? 1 + random.nextInt(8) : 0;
+        EnumSet<AttributeScope> scopes =
+                random.nextBoolean()
+                        ? EnumSet.allOf(AttributeScope.class)
+                        : EnumSet.of(AttributeScope.values()[random.nextInt(5)]);
+        return new Question(
+                "names of " + scopes + filter.text() + " limit " + limit,
+                (frontend, usesIndex) -> {
+                    TagNamesTask task =
+                            new TagNamesTask(
+                                    scopes, filter, limit, 0, window[0], window[1], usesIndex);
+                    var answer = frontend.tagNames(FrontendKit.query(), task, unwanted());
+                    return new Outcome(Map.copyOf(answer.found().names()), answer.work());
+                });
+    }
+
+    private static Question values(RandomBlocks data, Random random, long[] window) {
+        SpanFilter filter = tagFilter(data, random);
+        String field = data.field();
+        int limit = random.nextInt(3) == 0 ? 1 + random.nextInt(20) : 0;
+        return new Question(
+                "values of " + field + filter.text() + " limit " + limit,
+                (frontend, usesIndex) -> {
+                    TagValuesTask task =
+                            new TagValuesTask(
+                                    TraceQl.parseAttribute(field),
+                                    filter,
+                                    limit,
+                                    0,
+                                    window[0],
+                                    window[1],
+                                    usesIndex);
+                    var answer = frontend.tagValues(FrontendKit.query(), task, unwanted());
+                    return new Outcome(answer.found().sorted(), answer.work());
+                });
+    }
+
+    private static SpanFilter tagFilter(RandomBlocks data, Random random) {
+        return random.nextInt(3) == 0 ? SpanFilter.of(data.filter(), 100) : SpanFilter.ALL;
+    }
+
+    private static Question trace(TraceId id) {
+        TraceQuery query =
+                new TraceQuery(id, TraceQuery.Where.EVERYWHERE, Long.MIN_VALUE, Long.MAX_VALUE, 0);
+        return new Question(
+                "trace " + id,
+                (frontend, usesIndex) -> {
+                    TraceAnswer answer =
+                            frontend.findTrace(
+                                    FrontendKit.query(),
+                                    query.withIndex(usesIndex),
+                                    SpanFilter.ALL);
+                    return new Outcome(answer.trace().toByteString(), answer.work());
+                });
+    }
+}

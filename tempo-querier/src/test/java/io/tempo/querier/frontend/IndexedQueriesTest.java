@@ -1,0 +1,346 @@
+package io.tempo.querier.frontend;
+
+import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+import static io.tempo.querier.frontend.RandomBlocks.DAY;
+import static io.tempo.querier.frontend.RandomBlocks.SECOND;
+import static io.tempo.querier.frontend.RandomBlocks.START;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockVersion;
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TypedValue;
+import io.tempo.core.testing.TestSpans;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.metrics.MetricsRequest;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.TagNamesTask;
+import io.tempo.querier.job.TagValuesTask;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** What indexes save: reads of the bucket, counted in a process with empty caches. */
+@Timeout(120)
+final class IndexedQueriesTest {
+    private static final int DAYS = 13;
+    private static final int BLOCKS = 130;
+    private static final long END = START + DAYS * DAY;
+
+    /** More than a summary lists. */
+    private static final int SPANS = 1100;
+
+    private static final IndexKit FORTNIGHT = new IndexKit();
+
+    @BeforeAll
+    static void writeFortnight() throws IOException {
+        for (int block = 0; block < BLOCKS; block++) {
+            FORTNIGHT.write(spans(block, START + block * DAY / 10, SPANS).columns());
+        }
+        FORTNIGHT.indexAll();
+    }
+
+    /** Ten spans in each trace, a second apart. */
+    private static TestSpans spans(int block, long startNanos, int count) {
+        TestSpans out = new TestSpans();
+        out.service("service" + block % 20);
+        for (int span = 0; span < count; span++) {
+            out.begin(traceOf(block, span), span + 1, 0)
+                    .name("work")
+                    .time(startNanos + span * SECOND, SECOND)
+                    .attribute("request.id", block + "-" + span)
+                    .end();
+        }
+        return out;
+    }
+
+    private static long traceOf(int block, int span) {
+        return block * 10_000L + span / 10 + 1;
+    }
+
+    private static List<Long> search(
+            IndexKit.Server server, QueryContext query, String text, long start, long end)
+            throws InterruptedException {
+        SearchTask task =
+                new SearchTask(
+                        new SearchTask.Question.TraceQlQuery(text),
+                        new SearchTask.Limits(start, end, 1, 3, 1 << 30));
+        return server.frontend.search(query, task, unwanted()).traces().stream()
+                .map(TraceMatch::traceId)
+                .map(TraceId::low)
+                .toList();
+    }
+
+    private static List<Long> search(IndexKit.Server server, String text)
+            throws InterruptedException {
+        return search(server, FrontendKit.query(), text, START, END);
+    }
+
+    private static List<String> blocksRead(IndexKit.Server server) {
+        return server.reads.take().stream()
+                .filter(key -> key.endsWith("/data.parquet"))
+                .map(key -> key.split("/", -1)[1])
+                .distinct()
+                .toList();
+    }
+
+    @Test
+    void aSearchByIdReadsDayFilesAndOneBlock() throws Exception {
+        for (String query :
+                List.of(
+                        "{ span.request.id = \"77-500\" }",
+                        "{ .request.id = \"77-500\" && resource.service.name = \"service17\" }",
+                        "{ trace:id = \"" + Long.toHexString(traceOf(77, 500)) + "\" }")) {
+            try (IndexKit.Server server = FORTNIGHT.server()) {
+                assertThat(search(server, query)).containsExactly(traceOf(77, 500));
+                assertThat(server.reads.take()).as(query).hasSizeLessThanOrEqualTo(60);
+            }
+        }
+    }
+
+    @Test
+    void whatNoSpanHasNeedsNoBlock() throws Exception {
+        try (IndexKit.Server server = FORTNIGHT.server()) {
+            assertThat(search(server, "{ .nobody = 1 }")).isEmpty();
+            assertThat(server.reads.take()).hasSize(1 + DAYS);
+            assertThat(search(server, "{ name = \"work\" && duration > 1m }")).isEmpty();
+            assertThat(search(server, "{ resource.service.name =~ \"cart.*\" }")).isEmpty();
+            assertThat(search(server, "{ status = error } >> { name = \"work\" }")).isEmpty();
+            assertThat(blocksRead(server)).isEmpty();
+        }
+    }
+
+    @Test
+    void aTraceByIdReadsOneBloomFilter() throws Exception {
+        TraceQuery query =
+                new TraceQuery(
+                        new TraceId(0, traceOf(3, 20)),
+                        TraceQuery.Where.EVERYWHERE,
+                        Long.MIN_VALUE,
+                        Long.MAX_VALUE,
+                        0);
+        try (IndexKit.Server server = FORTNIGHT.server()) {
+            TraceAnswer answer =
+                    server.frontend.findTrace(FrontendKit.query(), query, SpanFilter.ALL);
+            assertThat(answer.trace().getResourceSpans(0).getScopeSpans(0).getSpansCount())
+                    .isEqualTo(10);
+            assertThat(server.reads.take())
+                    .hasSizeLessThanOrEqualTo(60)
+                    .filteredOn(key -> key.contains("bloom"))
+                    .hasSize(1);
+            server.frontend.findTrace(FrontendKit.query(), query.withIndex(false), SpanFilter.ALL);
+            assertThat(server.reads.take()).hasSizeGreaterThanOrEqualTo(BLOCKS - 1);
+        }
+    }
+
+    @Test
+    void tagsNeedNoBlockEvenAtTheEdgesOfTheWindow() throws Exception {
+        long start = START + 500 * SECOND;
+        try (IndexKit.Server server = FORTNIGHT.server()) {
+            var names =
+                    new TagNamesTask(
+                            EnumSet.of(AttributeScope.SPAN), SpanFilter.ALL, 0, 0, start, END);
+            assertThat(
+                            server.frontend
+                                    .tagNames(FrontendKit.query(), names, unwanted())
+                                    .found()
+                                    .names())
+                    .isEqualTo(Map.of(AttributeScope.SPAN, List.of("request.id")));
+            var values =
+                    new TagValuesTask(
+                            TraceQl.parseAttribute("resource.service.name"),
+                            SpanFilter.ALL,
+                            0,
+                            0,
+                            start,
+                            END);
+            assertThat(
+                            server.frontend
+                                    .tagValues(FrontendKit.query(), values, unwanted())
+                                    .found()
+                                    .sorted())
+                    .hasSize(20)
+                    .startsWith(new TypedValue(TypedValue.STRING, "service0"));
+            assertThat(server.reads.take())
+                    .hasSizeLessThanOrEqualTo(1 + 2 * DAYS)
+                    .allMatch(key -> key.startsWith("@index/"));
+        }
+    }
+
+    @Test
+    void aBlockWithOldSpansIsNotReadForTheTimeBetween() throws Exception {
+        IndexKit kit = new IndexKit();
+        TestSpans spans = spans(1, START + 10 * DAY, 20);
+        spans.begin(5, 1, 0).time(START, SECOND).end();
+        kit.write(spans.columns());
+        // Its trace reaches over all the days, but no span of it starts in between.
+        spans = spans(2, START + 10 * DAY, 20);
+        spans.begin(traceOf(2, 0), 100, 0).time(START, SECOND).end();
+        BlockMeta withLongTrace = kit.write(spans.columns());
+        kit.indexAll();
+        try (IndexKit.Server server = kit.server()) {
+            TimeAxis between = TimeAxis.range(START + 2 * DAY, START + 9 * DAY, DAY);
+            SeriesTask task =
+                    new SeriesTask(
+                            "{} | rate() by (span.request.id)",
+                            new MetricsRequest(between, false, 0, 1 << 30));
+            server.frontend.metrics(FrontendKit.query(), task, 0, unwanted());
+            assertThat(blocksRead(server)).isEmpty();
+            assertThat(search(server, FrontendKit.query(), "{}", START + DAY, START + 9 * DAY))
+                    .containsExactly(traceOf(2, 0));
+            assertThat(blocksRead(server)).containsExactly(withLongTrace.blockId().toString());
+        }
+    }
+
+    @Test
+    void explainsWhatWasExcludedAndWhatWasScanned() throws Exception {
+        IndexKit kit = new IndexKit();
+        BlockMeta cut =
+                kit.write(
+                        spans(0, START, SPANS).columns(),
+                        kit.spec(BlockVersion.VPARQUET5).withRowGroupBytes(20_000));
+        kit.write(spans(1, START, 10).columns());
+        kit.indexAll();
+        BlockMeta lost = kit.write(spans(2, START, 10).columns());
+        kit.index(lost, IndexKit.MEMORY_BYTES);
+        kit.publish();
+        kit.objects.delete("single-tenant/" + lost.blockId() + "/spans.idx");
+        kit.write(spans(3, START, 10).columns());
+        try (IndexKit.Server server = kit.server()) {
+            Explained explained = new Explained();
+            String query = "{ span.request.id = \"0-700\" }";
+            assertThat(search(server, explained.query(), query, START, END))
+                    .containsExactly(traceOf(0, 700));
+            assertThat(cut.totalRecords()).isGreaterThan(2);
+            assertThat(explained.use)
+                    .isEqualTo(
+                            new IndexUse(
+                                    1,
+                                    0,
+                                    Map.of(),
+                                    1,
+                                    cut.totalRecords() - 1,
+                                    Map.of(
+                                            "the index cannot answer or exclude it",
+                                            1,
+                                            BlockSelection.UNUSABLE,
+                                            1,
+                                            "no index",
+                                            1)));
+            search(server, explained.query(), query + " with (index=false)", START, END);
+            assertThat(explained.use.scanned()).isEqualTo(Map.of("index=false", 4));
+        }
+    }
+
+    @Test
+    void summariesExcludeBlocksWithoutAWord() throws Exception {
+        IndexKit kit = new IndexKit();
+        kit.write(spans(1, START, 10).columns());
+        BlockMeta wanted = kit.write(spans(2, START + DAY, 10).columns());
+        kit.indexAll();
+        try (IndexKit.Server server = kit.server()) {
+            assertThat(search(server, "{ words(\"WORK vice2\") }")).hasSize(1);
+            assertThat(search(server, "{ words(\"work timeout\") }")).isEmpty();
+            assertThat(blocksRead(server)).containsExactly(wanted.blockId().toString());
+        }
+    }
+
+    @Test
+    void withTooManyKeysTheNeedlesStillAnswer() throws Exception {
+        IndexKit kit = new IndexKit();
+        TestSpans out = new TestSpans();
+        for (int span = 0; span < 6000; span++) {
+            out.begin(1 + span / 100, span + 1, 0)
+                    .time(START, 1)
+                    .attribute("key." + span, "value" + span % 100)
+                    .end();
+        }
+        SpanColumns spans = out.columns();
+        kit.write(spans);
+        kit.indexAll();
+        try (IndexKit.Server server = kit.server()) {
+            assertThat(search(server, "{ span.key.4321 = \"other\" }")).isEmpty();
+            assertThat(blocksRead(server)).isEmpty();
+            assertThat(search(server, "{ span.key.4321 = \"value21\" }")).containsExactly(44L);
+        }
+    }
+
+    @Test
+    void withoutRoomForHeadsAllIsScanned() throws Exception {
+        try (IndexKit.Server server = FORTNIGHT.new Server(0)) {
+            String query = "{ span.request.id = \"1-5\" }";
+            assertThat(search(server, FrontendKit.query(), query, START, START + DAY))
+                    .containsExactly(traceOf(1, 5));
+            assertThat(server.reads.take()).noneMatch(key -> key.endsWith(".idx"));
+        }
+    }
+
+    @Test
+    void aQueryCanBeCancelledWhileAnIndexReadHangs() {
+        AtomicBoolean gone = new AtomicBoolean();
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        try (IndexKit.Server server = FORTNIGHT.server()) {
+            server.reads.beforeEach(
+                    key -> {
+                        if (key.endsWith(".idx")) {
+                            gone.set(true);
+                            released.join();
+                        }
+                    });
+            QueryContext query = FrontendKit.query(gone, Duration.ZERO);
+            assertThatThrownBy(() -> search(server, query, "{}", START, END))
+                    .isInstanceOf(CancellationException.class);
+        } finally {
+            released.complete(null);
+        }
+    }
+
+    private static final class Explained implements Explanation {
+        IndexUse use;
+
+        QueryContext query() {
+            return new QueryContext(
+                    FrontendKit.caller("single-tenant", new AtomicBoolean()),
+                    QueryContext.Operation.SEARCH,
+                    "a test",
+                    Duration.ZERO,
+                    this);
+        }
+
+        @Override
+        public void indexed(IndexUse newUse) {
+            use = newUse;
+        }
+
+        @Override
+        public void opened(List<Sources> sources) {}
+
+        @Override
+        public void skipped(PlannedJob job, String reason) {}
+
+        @Override
+        public void done(PlannedJob job, JobWork work) {}
+
+        @Override
+        public void ended(QueryContext query, QueryWork work) {}
+    }
+}
