@@ -13,6 +13,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.overrides.Overrides;
+import io.tempo.core.server.MemoryBudget;
 import io.tempo.metricsgen.MetricsGenerator;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
@@ -133,7 +134,7 @@ public final class MetricsGeneratorCost {
                                 config,
                                 overrides,
                                 Optional.empty(),
-                                Runtime.getRuntime().maxMemory() / 2,
+                                new MemoryBudget(Runtime.getRuntime().maxMemory() / 2),
                                 clock,
                                 new SimpleMeterRegistry())) {
             generator.start();

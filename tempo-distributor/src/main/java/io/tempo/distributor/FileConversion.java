@@ -56,13 +56,13 @@ public final class FileConversion implements HttpService {
     /**
      * Adds the route.
      *
-     * @param memoryBytes for all files and answers at a time
+     * @param memory for all files and answers at a time
      */
-    public static void register(ServerBuilder server, String apiPrefix, long memoryBytes) {
+    public static void register(ServerBuilder server, String apiPrefix, MemoryBudget memory) {
         server.route()
                 .post(apiPrefix + "/api/convert")
                 .maxRequestLength(0)
-                .build(Access.READ.apply(new FileConversion(new MemoryBudget(memoryBytes))));
+                .build(Access.READ.apply(new FileConversion(memory)));
     }
 
     @Override

@@ -98,13 +98,13 @@ public final class MetricsGenerator implements AutoCloseable {
      * Creates a generator that is idle until {@link #start}.
      *
      * @param sinks empty if series are only scraped
-     * @param memoryBytes for all series
+     * @param memory for all series
      */
     public MetricsGenerator(
             Config config,
             Overrides overrides,
             Optional<Sinks> sinks,
-            long memoryBytes,
+            MemoryBudget memory,
             Clock clock,
             MeterRegistry meters) {
         this.config = config.metricsGenerator();
@@ -121,7 +121,7 @@ public final class MetricsGenerator implements AutoCloseable {
                         "local");
         this.overrides = overrides;
         this.sinks = sinks;
-        this.memory = new MemoryBudget(memoryBytes);
+        this.memory = memory;
         this.clock = clock;
         this.meters = meters;
     }

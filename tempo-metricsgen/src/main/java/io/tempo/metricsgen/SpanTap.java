@@ -50,13 +50,13 @@ public final class SpanTap implements SpanSink, AutoCloseable {
     /**
      * Starts processing stored spans.
      *
-     * @param maxBytes size of the queue, of which one of several tenants gets at most half. An
-     *     empty queue takes a request of any size
+     * @param memory for the queue, of which one of several tenants gets at most half. An empty
+     *     queue takes a request of any size
      */
-    public SpanTap(SpanSink store, MetricsGenerator generator, long maxBytes) {
+    public SpanTap(SpanSink store, MetricsGenerator generator, MemoryBudget memory) {
         this.store = store;
         this.generator = generator;
-        this.memory = new MemoryBudget(maxBytes);
+        this.memory = memory;
         this.shareRatio = generator.isMultitenant() ? 1 : Integer.MAX_VALUE;
         thread.start();
     }

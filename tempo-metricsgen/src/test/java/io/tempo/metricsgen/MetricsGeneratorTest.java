@@ -13,6 +13,7 @@ import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
+import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.metricsgen.processor.SentSpans;
 import io.tempo.metricsgen.series.KeptSeries;
@@ -72,7 +73,12 @@ class MetricsGeneratorTest {
         overrides = Overrides.start(config.overrides(), false, new SimpleMeterRegistry());
         generator =
                 new MetricsGenerator(
-                        config, overrides, Optional.of(this::sink), 1 << 20, clock, meters);
+                        config,
+                        overrides,
+                        Optional.of(this::sink),
+                        new MemoryBudget(1 << 20),
+                        clock,
+                        meters);
     }
 
     private KeptSeries sink(TenantId tenant) throws IOException {
@@ -490,7 +496,7 @@ class MetricsGeneratorTest {
                             return PushResult.ALL_STORED;
                         },
                         generator,
-                        3L * bytes)) {
+                        new MemoryBudget(3L * bytes))) {
             for (int i = 0; i < 10; i++) {
                 tap.push(SHOP, request().batch());
             }

@@ -57,7 +57,7 @@ public final class TableMemory {
 
     /** The memory reserved for one table. */
     @FunctionalInterface
-    interface Claim extends AutoCloseable {
+    public interface Claim extends AutoCloseable {
         @Override
         void close();
     }
@@ -68,7 +68,7 @@ public final class TableMemory {
      *
      * @throws CancellationException if the query was cancelled meanwhile
      */
-    Claim take(long bytes, BooleanSupplier cancelled) {
+    public Claim take(long bytes, BooleanSupplier cancelled) {
         if (bytes == 0) {
             return () -> {};
         }
@@ -95,11 +95,21 @@ public final class TableMemory {
 
     private synchronized void await(long bytes, BooleanSupplier cancelled)
             throws InterruptedException {
-        while (taken > 0 && taken + bytes > most - others.getAsLong()) {
+        while (taken > 0 && bytes > free()) {
             wait(LOOK_MILLIS);
             check(cancelled);
         }
         taken += bytes;
+    }
+
+    /** Bytes that tables hold now. */
+    public synchronized long used() {
+        return taken;
+    }
+
+    /** Bytes that tables can take now without waiting. */
+    public synchronized long free() {
+        return Math.max(0, most - others.getAsLong() - taken);
     }
 
     private synchronized void give(long bytes) {

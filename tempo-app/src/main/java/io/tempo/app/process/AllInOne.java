@@ -49,7 +49,7 @@ final class AllInOne implements Composition {
                 LiveStoreSettings.of(
                         config.liveStore(),
                         config.storage().trace().block(),
-                        shell.memory().liveColumnsBytes());
+                        shell.memory().bytes(MemoryShare.LIVE_COLUMNS));
         LiveStore.Backend backend = new LiveStore.Backend(store, blocks);
         RecentRequests requests =
                 new RecentRequests(

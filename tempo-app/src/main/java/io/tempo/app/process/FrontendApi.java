@@ -4,7 +4,6 @@ import io.tempo.app.ui.Settings;
 import io.tempo.app.ui.WebUi;
 import io.tempo.core.config.Config;
 import io.tempo.core.server.CrossOrigin;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.distributor.FileConversion;
@@ -39,7 +38,7 @@ final class FrontendApi {
                         queue,
                         config.queryFrontend(),
                         readable,
-                        new MemoryBudget(shell.memory().answerBytes()),
+                        shell.memory().budget(MemoryShare.ANSWERS),
                         metrics,
                         shell.clock());
         QueryApi api =
@@ -55,7 +54,7 @@ final class FrontendApi {
                         new QueriesInProgress(config.server().gracefulShutdownTimeout()));
         String prefix = config.httpApiPrefix() + "/api/";
         api.register(shell.http(), config.httpApiPrefix());
-        FileConversion.register(shell.http(), config.httpApiPrefix(), shell.memory().answerBytes());
+        FileConversion.register(shell.http(), config.httpApiPrefix(), shell.memory().budget(MemoryShare.ANSWERS));
         queries.watch(shell.http(), prefix);
         shell.http().decoratorUnder(prefix, CrossOrigin.forQueries(config.queryFrontend().cors()));
         WebUi.register(

@@ -28,7 +28,7 @@ final class GeneratorPart {
         generator.distinguishBy(instanceSuffix);
         return shell.intake(
                 "metrics-generator-input",
-                new SpanTap(store, generator, shell.memory().generatorInputBytes()));
+                new SpanTap(store, generator, shell.memory().budget(MemoryShare.GENERATOR_INPUT)));
     }
 
     /**
@@ -52,7 +52,7 @@ final class GeneratorPart {
                         shell.config(),
                         overrides,
                         sinks,
-                        shell.memory().seriesBytes(),
+                        shell.memory().budget(MemoryShare.SERIES),
                         shell.clock(),
                         shell.metrics());
         shell.intake("metrics-generator", generator);

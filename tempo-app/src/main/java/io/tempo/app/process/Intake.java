@@ -76,8 +76,9 @@ final class Intake {
      */
     void start(SpanSink sink, IntSupplier distributors) throws IOException {
         DistributorConfig config = shell.config().distributor();
-        long memory = shell.memory().requestBodyBytes();
-        long forwarded = config.forwarders().isEmpty() ? 0 : memory / FORWARDED_ONE_IN;
+        MemoryBudget bodies = shell.memory().budget(MemoryShare.REQUEST_BODIES);
+        long memory = bodies.limit();
+        long forwarded = config.forwarders().isEmpty() ? 0 : bodies.setAside(memory / FORWARDED_ONE_IN);
         Forwarders forwarders =
                 new Forwarders(
                         config.forwarders(),
@@ -90,8 +91,7 @@ final class Intake {
         }
         DistributorConfig.CostAttribution costs = config.usage().costAttribution();
         if (costs.enabled()) {
-            MemoryBudget series = new MemoryBudget(memory / USAGE_ONE_IN);
-            memory -= series.limit();
+            MemoryBudget series = new MemoryBudget(bodies.setAside(memory / USAGE_ONE_IN));
             usage =
                     new UsageTracker(
                             forwarders,
@@ -107,7 +107,7 @@ final class Intake {
                         tenant -> shell.tenants().ingestionLimits(tenant, distributors),
                         config,
                         shell.metrics());
-        receivers = new Receivers(distributor, shell.gate(), new MemoryBudget(memory - forwarded));
+        receivers = new Receivers(distributor, shell.gate(), bodies);
         shell.intake("distributor", receivers)
                 .start(config.receivers(), shell.config().multitenancyEnabled());
         Security.warnIfUdpExposed(receivers.udpAddresses());

@@ -5,7 +5,6 @@ import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.livestore.kafka.AdvertisedAddress;
 import io.tempo.livestore.kafka.KafkaLiveStore;
 import io.tempo.querier.PartitionReader;
-import io.tempo.querier.TableMemory;
 import io.tempo.querier.remote.LiveStoreServer;
 
 import java.io.IOException;
@@ -29,13 +28,14 @@ final class LiveStoreProcess implements Composition {
                         LiveStoreSettings.of(
                                 config.liveStore(),
                                 config.storage().trace().block(),
-                                shell.memory().liveColumnsBytes()),
+                                shell.memory().bytes(MemoryShare.LIVE_COLUMNS)),
                         AdvertisedAddress.of(
                                 config.liveStore().ring(),
                                 config.server().grpcListenAddress(),
                                 config.server().grpcListenPort()),
                         shell.clock(),
                         shell.metrics());
+        shell.memory().countLiveColumns(store::memoryBytes);
         int jobs = Runtime.getRuntime().availableProcessors();
         LiveStoreServer server =
                 new LiveStoreServer(
@@ -44,7 +44,7 @@ final class LiveStoreProcess implements Composition {
                                 jobs,
                                 config.liveStore().failOnHighLag(),
                                 shell.clock(),
-                                new TableMemory(shell.memory().tableBytes(), store::memoryBytes),
+                                shell.memory().tables(),
                                 shell.metrics()),
                         new LiveStoreServer.Settings(
                                 jobs,

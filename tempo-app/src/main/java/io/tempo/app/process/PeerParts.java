@@ -21,7 +21,6 @@ import io.tempo.core.peers.remote.PeerClient;
 import io.tempo.core.peers.remote.PeerServer;
 import io.tempo.core.server.BuildInfo;
 import io.tempo.core.server.GrpcChannels;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.lease.SharedState;
@@ -129,7 +128,7 @@ final class PeerParts implements RecentParts {
         shell.grpc(
                 new PeerServer(
                                 peer,
-                                new MemoryBudget(shell.memory().requestBodyBytes()),
+                                shell.memory().budget(MemoryShare.REQUEST_BODIES),
                                 times.patience())
                         ::register);
         shell.page(PeersPage.of(peer, client));
@@ -157,10 +156,9 @@ final class PeerParts implements RecentParts {
 
     private void addQueries(LiveStore.Backend backend) {
         Config config = shell.config();
-        TableMemory tables =
-                new TableMemory(
-                        shell.memory().tableBytes(),
-                        () -> store.liveStore().map(LiveStore::memoryBytes).orElse(0L));
+        shell.memory()
+                .countLiveColumns(() -> store.liveStore().map(LiveStore::memoryBytes).orElse(0L));
+        TableMemory tables = shell.memory().tables();
         PartitionReader own =
                 new PartitionReader(
                         store, PROCESSORS, false, shell.clock(), tables, shell.metrics());

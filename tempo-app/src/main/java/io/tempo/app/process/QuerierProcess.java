@@ -4,7 +4,6 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.ingest.kafka.PartitionOwners;
 import io.tempo.querier.Querier;
-import io.tempo.querier.TableMemory;
 import io.tempo.querier.remote.FrontendPullers;
 import io.tempo.querier.remote.LiveStoreClient;
 
@@ -28,7 +27,7 @@ final class QuerierProcess implements Composition {
                         LiveStoreClient.open(config, owners, shell.internalToken()));
         Querier querier =
                 new Querier(StoredBlocks.open(shell), liveStores)
-                        .with(new TableMemory(shell.memory().tableBytes(), () -> 0));
+                        .with(shell.memory().tables());
         RingMetrics.bind(owners, shell.metrics());
         PartitionPages pages = new PartitionPages(shell);
         shell.page(pages.owners(owners));

@@ -49,7 +49,7 @@ final class Shell implements AutoCloseable {
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final RequestDurations requests = new RequestDurations(metrics);
     private final Readiness readiness = new Readiness();
-    private final MemoryShares memory;
+    private final HeapBudgets memory;
     private final Parts parts = new Parts();
     private final List<StatusPage> pages = new ArrayList<>();
     private final CompletableFuture<String> failure = new CompletableFuture<>();
@@ -69,9 +69,10 @@ final class Shell implements AutoCloseable {
         this.loaded = loaded;
         Config config = loaded.config();
         long heap = Runtime.getRuntime().maxMemory();
-        memory = MemoryShares.of(config.target(), config.multitenancyEnabled(), heap);
+        int labelledTenants = TenantLabelLimit.forHeap(heap);
         // Filters must be added before the first meter.
-        metrics.config().meterFilter(new TenantLabelLimit(MemoryShares.labelledTenants(heap)));
+        metrics.config().meterFilter(new TenantLabelLimit(labelledTenants));
+        memory = new HeapBudgets(config.target(), config.multitenancyEnabled(), heap, metrics);
         Security security = new Security(config, clock, metrics);
         gate = security.gate();
         try {
@@ -82,7 +83,7 @@ final class Shell implements AutoCloseable {
             throw e;
         }
         bindMetrics();
-        LimitMetrics.bind(overrides, metrics, MemoryShares.labelledTenants(heap));
+        LimitMetrics.bind(overrides, metrics, labelledTenants);
         if (gate.requiresTokens()) {
             serving("auth", security);
         }
@@ -133,13 +134,14 @@ final class Shell implements AutoCloseable {
     /** The index files of the process's store; its parts share them and their cache. */
     IndexStore indexes(BlockStore store) {
         if (indexes == null) {
-            indexes = new IndexStore(store, memory.readerCacheBytes());
+            indexes = new IndexStore(store, memory.bytes(MemoryShare.INDEX_CACHE));
+            memory.addCache(MemoryShare.INDEX_CACHE, indexes::resizeCache);
             indexes.bindMetrics(metrics);
         }
         return indexes;
     }
 
-    MemoryShares memory() {
+    HeapBudgets memory() {
         return memory;
     }
 
@@ -279,5 +281,6 @@ final class Shell implements AutoCloseable {
             }
         }
         parts.close();
+        memory.close();
     }
 }

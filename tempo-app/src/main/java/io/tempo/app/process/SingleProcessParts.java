@@ -33,7 +33,8 @@ final class SingleProcessParts implements RecentParts {
         FrontendMetrics metrics = new FrontendMetrics(shell.metrics());
         JobQueue queue =
                 new JobQueue(shell.config().queryFrontend().maxOutstandingPerTenant(), metrics);
-        TableMemory tables = new TableMemory(shell.memory().tableBytes(), liveStore::memoryBytes);
+        shell.memory().countLiveColumns(liveStore::memoryBytes);
+        TableMemory tables = shell.memory().tables();
         shell.serving(
                 "querier",
                 new LocalWorkers(

@@ -19,13 +19,16 @@ final class StoredBlocks {
 
     /** Opens the configured place. */
     static BlockStore open(Shell shell) throws IOException {
-        MemoryShares memory = shell.memory();
+        HeapBudgets memory = shell.memory();
         BlockStore store =
                 new BlockStore(
                         ObjectStores.open(shell.config().storage().trace(), shell.metrics()),
-                        memory.readerCacheBytes(),
-                        memory.bloomCacheBytes(),
-                        new ColumnCache(memory.columnCacheBytes()));
+                        memory.bytes(MemoryShare.READER_CACHE),
+                        memory.bytes(MemoryShare.BLOOM_CACHE),
+                        new ColumnCache(memory.bytes(MemoryShare.COLUMN_CACHE)));
+        memory.addCache(MemoryShare.READER_CACHE, store::resizeReaderCache);
+        memory.addCache(MemoryShare.BLOOM_CACHE, store::resizeBloomCache);
+        memory.addCache(MemoryShare.COLUMN_CACHE, store.columns()::resize);
         store.bindMetrics(shell.metrics());
         return shell.serving("store", store);
     }

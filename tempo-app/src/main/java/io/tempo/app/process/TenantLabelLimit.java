@@ -35,6 +35,11 @@ final class TenantLabelLimit implements MeterFilter {
         this.limit = limit;
     }
 
+    /** Tenants that get meters of their own: up to 70 each, which take about 40 kB. */
+    static int forHeap(long heapBytes) {
+        return Math.clamp(heapBytes >> 20, 100, Integer.MAX_VALUE);
+    }
+
     @Override
     public Meter.Id map(Meter.Id id) {
         for (String label : LABELS) {

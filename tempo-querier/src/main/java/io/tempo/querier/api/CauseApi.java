@@ -35,12 +35,13 @@ final class CauseApi {
     /**
      * The endpoints.
      *
+     * @param bodies the budget for answers, which sent traces share
      * @param maxTraceBytes the encoded size of the largest trace that can be decoded
      */
-    CauseApi(TraceApi traces, long maxTraceBytes) {
+    CauseApi(TraceApi traces, MemoryBudget bodies, long maxTraceBytes) {
         this.traces = traces;
         this.maxBodyBytes = (int) Math.min(maxTraceBytes, MAX_BODY_BYTES);
-        this.bodies = new MemoryBudget(2L * maxBodyBytes);
+        this.bodies = bodies;
     }
 
     /** {@code GET /api/v2/traces/{id}/cause}. */

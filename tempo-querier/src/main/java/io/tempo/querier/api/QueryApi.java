@@ -60,7 +60,7 @@ public final class QueryApi implements AutoCloseable {
         this.explain = new ExplainApi(search, metrics, config);
         this.text = new TextApi(search, tags, traces, config, clock);
         this.differences = new TraceDiffApi(traces);
-        this.causes = new CauseApi(traces, frontend.maxWholeTraceBytes());
+        this.causes = new CauseApi(traces, frontend.answerBudget(), frontend.maxWholeTraceBytes());
         this.diagnosis = new DiagnosisApi(frontend, config, limits, clock);
         this.mcp =
                 config.mcpServer().enabled()

@@ -25,6 +25,10 @@ final class AnswerMemory {
         this.budget = budget;
     }
 
+    MemoryBudget budget() {
+        return budget;
+    }
+
     /** The most that one answer may take. */
     long maxAnswerBytes() {
         return budget.limit() / 2;

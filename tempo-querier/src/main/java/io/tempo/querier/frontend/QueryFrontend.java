@@ -423,6 +423,11 @@ public final class QueryFrontend {
         return TraceLookup.maxWholeBytes(maxAnswerBytes());
     }
 
+    /** The memory for all answers, for those that are made without a query. */
+    public MemoryBudget answerBudget() {
+        return answers.budget();
+    }
+
     /** The most memory that one answer may take. */
     public long maxAnswerBytes() {
         return answers.maxAnswerBytes();

@@ -86,6 +86,11 @@ public final class IndexStore {
         this.cache = new IndexCache(cacheBytes);
     }
 
+    /** Sets the bytes that the cache may take now, and evicts what exceeds them. */
+    public void resizeCache(long maxBytes) {
+        cache.resize(maxBytes);
+    }
+
     /** Measures the cache, with the role {@code index}. */
     public void bindMetrics(MeterRegistry registry) {
         cache.bindMetrics(registry);

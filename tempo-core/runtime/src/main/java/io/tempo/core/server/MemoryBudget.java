@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class MemoryBudget {
 
-    private final long limit;
+    private volatile long limit;
     private final AtomicLong used = new AtomicLong();
 
     /** A budget of {@code limit} bytes. */
@@ -39,6 +39,12 @@ public final class MemoryBudget {
      */
     public boolean tryAcquireShare(long bytes, long held, int ratio) {
         return (held + bytes) / ratio <= limit - used.get() - bytes && tryAcquire(bytes);
+    }
+
+    /** Lowers the limit for good, for a user with a budget of its own; returns {@code bytes}. */
+    public synchronized long setAside(long bytes) {
+        limit -= bytes;
+        return bytes;
     }
 
     /** Gives back {@code bytes} taken before. */

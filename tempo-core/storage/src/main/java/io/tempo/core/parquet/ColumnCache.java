@@ -52,7 +52,7 @@ public final class ColumnCache {
 
     private static final int MAX_SCHEMAS = 64;
 
-    private final long maxBytes;
+    private volatile long maxBytes;
     private final Cache<Key, Part> parts;
 
     /** Schemas; those that were used last. The files of one store have one of very few. */
@@ -157,6 +157,12 @@ public final class ColumnCache {
                 .map(Policy.Eviction::weightedSize)
                 .orElseGet(OptionalLong::empty)
                 .orElse(0);
+    }
+
+    /** Sets the limit of {@link #bytes}, and evicts what exceeds it. */
+    public void resize(long bytes) {
+        maxBytes = bytes;
+        parts.policy().eviction().orElseThrow().setMaximum(bytes);
     }
 
     /** The limit of {@link #bytes}. */

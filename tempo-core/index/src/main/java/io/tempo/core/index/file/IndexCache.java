@@ -46,6 +46,11 @@ public final class IndexCache {
         }
     }
 
+    /** Sets the limit in bytes, and evicts what exceeds it. */
+    public void resize(long maxBytes) {
+        reads.resize(maxBytes);
+    }
+
     public void bindMetrics(MeterRegistry registry) {
         reads.bind(registry, "index");
     }

@@ -105,6 +105,16 @@ public final class BlockStore implements AutoCloseable {
         return columns;
     }
 
+    /** Sets the bytes that footers may take, and evicts what exceeds them. */
+    public void resizeReaderCache(long maxBytes) {
+        readers.resize(maxBytes);
+    }
+
+    /** As {@link #resizeReaderCache}, for bloom filters. */
+    public void resizeBloomCache(long maxBytes) {
+        blooms.resize(maxBytes);
+    }
+
     /** Measures the caches of the store, that of columns included. */
     public void bindMetrics(MeterRegistry registry) {
         CacheMetrics metrics = new CacheMetrics(registry);

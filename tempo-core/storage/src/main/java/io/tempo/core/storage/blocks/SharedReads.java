@@ -105,6 +105,11 @@ public final class SharedReads<K, V> {
         };
     }
 
+    /** Sets the weight of all that is kept, and evicts what exceeds it. */
+    public void resize(long maxBytes) {
+        reads.policy().eviction().orElseThrow().setMaximum(maxBytes);
+    }
+
     /** Forgets what is kept under some keys; what is being read of them will not be kept. */
     public void forget(Predicate<K> keys) {
         reads.asMap().keySet().removeIf(keys);

@@ -1,0 +1,76 @@
+package io.tempo.app.process;
+
+import io.tempo.core.config.Target;
+
+/** The uses of the heap, and the share that each may take in each target. */
+enum MemoryShare {
+    /** Bodies of requests that are being read or stored. */
+    REQUEST_BODIES,
+    /** Spans that are in no block yet. */
+    LIVE_COLUMNS,
+    /** Answers to queries, until they are sent. */
+    ANSWERS,
+    /** Series of the metrics-generator. */
+    SERIES,
+    /** Stored spans that the metrics-generator has yet to see. */
+    GENERATOR_INPUT,
+    /** Columns that scans have decoded, together with the live ones. */
+    TABLES,
+    /** Footers of blocks. */
+    READER_CACHE,
+    /** Bloom filters of blocks. */
+    BLOOM_CACHE,
+    /** Decoded parts of blocks: page indexes, dictionaries, which spans belong to which trace. */
+    COLUMN_CACHE,
+    /** Heads and pages of index files. */
+    INDEX_CACHE,
+    /** Results of scans. */
+    RESULT_CACHE;
+
+    /** The limit of this use as a fraction of the heap; 0 if the target does not have it. */
+    double of(Target target, boolean multitenant) {
+        return switch (target) {
+            case ALL ->
+                    switch (this) {
+                        case REQUEST_BODIES, ANSWERS -> 1.0 / 8;
+                        case LIVE_COLUMNS -> 3.0 / 8;
+                        // Thousands of tenants need room for series more than for a cache.
+                        case SERIES -> multitenant ? 1.0 / 5 : 1.0 / 12;
+                        case COLUMN_CACHE -> multitenant ? 1.0 / 12 : 1.0 / 8;
+                        case TABLES -> 5.0 / 8;
+                        case INDEX_CACHE -> 1.0 / 16;
+                        case GENERATOR_INPUT, READER_CACHE, BLOOM_CACHE, RESULT_CACHE -> 1.0 / 32;
+                    };
+            case DISTRIBUTOR -> this == REQUEST_BODIES ? 1.0 / 4 : 0;
+            case LIVE_STORE ->
+                    switch (this) {
+                        case LIVE_COLUMNS -> 1.0 / 2;
+                        case TABLES -> 5.0 / 8;
+                        case ANSWERS, COLUMN_CACHE -> 1.0 / 8;
+                        case READER_CACHE, BLOOM_CACHE -> 1.0 / 64;
+                        default -> 0;
+                    };
+            case QUERY_FRONTEND ->
+                    switch (this) {
+                        case ANSWERS -> 1.0 / 2;
+                        case INDEX_CACHE, RESULT_CACHE -> 1.0 / 8;
+                        case READER_CACHE, BLOOM_CACHE -> 1.0 / 32;
+                        default -> 0;
+                    };
+            case QUERIER ->
+                    switch (this) {
+                        case TABLES -> 1.0 / 2;
+                        case COLUMN_CACHE -> 1.0 / 4;
+                        case ANSWERS -> 1.0 / 8;
+                        case READER_CACHE, BLOOM_CACHE, INDEX_CACHE -> 1.0 / 16;
+                        default -> 0;
+                    };
+            case METRICS_GENERATOR -> this == SERIES ? 1.0 / 2 : 0;
+            case BLOCK_BUILDER, BACKEND_SCHEDULER, BACKEND_WORKER ->
+                    switch (this) {
+                        case READER_CACHE, BLOOM_CACHE, INDEX_CACHE -> 1.0 / 32;
+                        default -> 0;
+                    };
+        };
+    }
+}

@@ -1,0 +1,91 @@
+package io.tempo.app.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.core.config.Target;
+import io.tempo.core.server.MemoryBudget;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+
+class HeapBudgetsTest {
+
+    private static final long HEAP = 640L << 20;
+    private static final List<MemoryShare> GUARANTEED =
+            List.of(
+                    MemoryShare.REQUEST_BODIES,
+                    MemoryShare.ANSWERS,
+                    MemoryShare.SERIES,
+                    MemoryShare.GENERATOR_INPUT);
+
+    private final Map<MemoryShare, Long> cacheLimits = new EnumMap<>(MemoryShare.class);
+
+    private HeapBudgets withCaches(Target target, boolean multitenant) {
+        HeapBudgets heap = new HeapBudgets(target, multitenant, HEAP, new SimpleMeterRegistry());
+        for (MemoryShare share : MemoryShare.values()) {
+            if (share.name().endsWith("_CACHE")) {
+                heap.addCache(share, bytes -> cacheLimits.put(share, bytes));
+            }
+        }
+        return heap;
+    }
+
+    /** Fills what may always be filled, and returns its bytes. */
+    private static long fill(HeapBudgets heap) {
+        long bytes = heap.bytes(MemoryShare.LIVE_COLUMNS);
+        heap.countLiveColumns(() -> heap.bytes(MemoryShare.LIVE_COLUMNS));
+        for (MemoryShare share : GUARANTEED) {
+            MemoryBudget budget = heap.budget(share);
+            assertThat(budget.tryAcquire(budget.limit())).isTrue();
+            assertThat(heap.budget(share).tryAcquire(1)).as("made once").isFalse();
+            bytes += budget.limit();
+        }
+        return bytes;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ALL, false, 89",
+        "ALL, true, 88",
+        "DISTRIBUTOR, true, 25",
+        "LIVE_STORE, true, 86",
+        "QUERY_FRONTEND, true, 81",
+        "QUERIER, true, 87",
+        "METRICS_GENERATOR, true, 50",
+        "BLOCK_BUILDER, true, 9",
+        "BACKEND_SCHEDULER, true, 9",
+        "BACKEND_WORKER, true, 9"
+    })
+    void whatCanBeFullAtTheSameTimeFitsTheHeap(Target target, boolean multitenant, int percent) {
+        HeapBudgets heap = withCaches(target, multitenant);
+        long bytes = fill(heap);
+        try (var _ = heap.tables().take(heap.tables().free(), () -> false)) {
+            heap.resizeCaches();
+            bytes += heap.tables().used();
+            bytes += cacheLimits.values().stream().mapToLong(Long::longValue).sum();
+        }
+        assertThat(100 * bytes / HEAP).isEqualTo(percent).isLessThan(90);
+    }
+
+    @Test
+    void cachesGiveWayAndGrowAgain() {
+        HeapBudgets heap = withCaches(Target.ALL, false);
+        heap.countLiveColumns(() -> heap.bytes(MemoryShare.LIVE_COLUMNS));
+        heap.resizeCaches();
+        assertThat(cacheLimits).containsEntry(MemoryShare.COLUMN_CACHE, HEAP / 8);
+
+        fill(heap);
+        heap.resizeCaches();
+        assertThat(cacheLimits.get(MemoryShare.COLUMN_CACHE)).isLessThan(HEAP / 16);
+
+        GUARANTEED.forEach(share -> heap.budget(share).release(heap.bytes(share)));
+        heap.resizeCaches();
+        assertThat(cacheLimits).containsEntry(MemoryShare.COLUMN_CACHE, HEAP / 8);
+    }
+}
