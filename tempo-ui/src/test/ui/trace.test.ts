@@ -181,19 +181,76 @@ function detailsWith(values: Record<string, string>): Details {
   };
 }
 
-test('tokens that an agent repeats are counted once', () => {
-  const tokens = ['30', '10', '20'];
-  const { genAi } = annotationsOf(traceOf('a - 0 9', 'b a 1 1', 'c a 2 1'), (place) =>
-    detailsWith({ 'gen_ai.usage.input_tokens': tokens[place]! }),
+test('tokens count once, whether the agent or the calls below it have them', () => {
+  const sums = (...tokens: string[]) => {
+    const { genAi } = annotationsOf(traceOf('a - 0 9', 'b a 1 1', 'c a 2 1'), (place) =>
+      detailsWith({ 'llm.model_name': 'small', 'gen_ai.usage.input_tokens': tokens[place]! }),
+    );
+    return [genAi.calls, genAi.input];
+  };
+  equal(
+    [sums('30', '10', '20'), sums('30', '', ''), sums('30', '10', ''), sums('20', '10', '20')],
+    Array(4).fill([2, 30]),
   );
-  equal([genAi.calls, genAi.input], [2, 30]);
+});
+
+test('a span without a start does not lengthen its trace', () => {
+  const trace = traceOf('a - 0 40', 'b a -1000 0', 'c a -1000 1040');
+  equal([String(trace.start), trace.duration, trace.count], ['1000', 40, 3]);
+});
+
+function lines(values: Record<string, string>): string[] {
+  return conversationOf(detailsWith(values)).map(
+    ({ role, parts }) => `${role}: ${parts.map(({ label, text }) => [label, text].filter(Boolean).join(' ')).join()}`,
+  );
+}
+
+test("conversations of Vercel's AI SDK are read", () => {
+  const call = { toolCallId: 'c1', toolName: 'hours' };
+  equal(
+    lines({
+      'ai.prompt.messages': JSON.stringify([
+        { role: 'user', content: [{ type: 'text', text: 'Open?' }] },
+        { role: 'assistant', content: [{ type: 'tool-call', ...call, input: { day: 1 } }] },
+        { role: 'tool', content: [{ type: 'tool-result', ...call, output: { type: 'json', value: [9, 18] } }] },
+      ]),
+      'ai.response.text': 'One moment.',
+      'ai.response.toolCalls': JSON.stringify([{ ...call, input: '{"day":2}' }]),
+    }),
+    [
+      'user: Open?',
+      'assistant: calls hours {"day":1}',
+      'tool: result [9,18]',
+      'assistant: One moment.,calls hours {"day":2}',
+    ],
+  );
+  equal(lines({ 'ai.prompt': '{"system":"Be brief.","prompt":"Open?"}' }), ['system: Be brief.', 'user: Open?']);
+  equal(lines({ 'ai.toolCall.name': 'hours', 'ai.toolCall.args': '{}', 'ai.toolCall.result': '9' }), [
+    'assistant: calls hours {}',
+    'tool: result 9',
+  ]);
+});
+
+test('conversations of OpenInference are read', () => {
+  equal(
+    lines({
+      'openinference.span.kind': 'LLM',
+      'input.value': 'the whole request',
+      'llm.input_messages.10.message.role': 'user',
+      'llm.input_messages.10.message.contents.0.message_content.text': 'Open?',
+      'llm.input_messages.2.message.role': 'system',
+      'llm.input_messages.2.message.content': 'Be brief.',
+      'llm.output_messages.0.message.tool_calls.0.tool_call.function.name': 'hours',
+      'llm.output_messages.0.message.tool_calls.0.tool_call.function.arguments': '{}',
+    }),
+    ['system: Be brief.', 'user: Open?', 'assistant: calls hours {}'],
+  );
+  const values = { 'tool.name': 'hours', 'input.value': '1', 'output.value': '9' };
+  equal(lines({ 'openinference.span.kind': 'TOOL', ...values }), ['assistant: calls hours 1', 'tool: result 9']);
+  equal(lines(values), []);
 });
 
 test('conversations are read in the current and in older forms, also if they are cut', () => {
-  const lines = (values: Record<string, string>) =>
-    conversationOf(detailsWith(values)).map(
-      ({ role, parts }) => `${role}: ${parts.map(({ label, text }) => [label, text].filter(Boolean).join(' ')).join()}`,
-    );
   equal(
     lines({
       'gen_ai.output.messages':

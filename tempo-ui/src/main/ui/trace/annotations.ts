@@ -1,6 +1,6 @@
 import { textAt } from '../api/values';
-import { usageOf } from './genAi';
-import { ERROR, nameOf, type Trace } from './model';
+import { runsTool, TOOL_NAME, usageOf, type Usage } from './genAi';
+import { after, ERROR, nameOf, type Trace } from './model';
 import type { Details } from './otlp';
 
 /** The data that a waterfall row shows in addition to the outline. */
@@ -35,36 +35,36 @@ const MOST_EVENTS = 50;
 export function annotationsOf(trace: Trace, detailsOf: (place: number) => Details | undefined): Annotations {
   const spans = new Array<Annotation | undefined>(trace.count);
   const genAi: ModelCalls = { calls: 0, tools: 0, input: 0, output: 0, models: [] };
-  // An agent's span may repeat the tokens of the calls below it. Going backwards, the last counted position shows
-  // whether there are such calls.
+  // An agent's span may repeat the model and the tokens of the calls below it, or have tokens that they lack. Going
+  // backwards, the last counted position shows whether there are such calls.
   let counted = Infinity;
+  // The tokens of all spans from a position on.
+  const inputFrom = new Float64Array(trace.count + 1);
+  const outputFrom = new Float64Array(trace.count + 1);
   for (let place = trace.count - 1; place >= 0; place--) {
     const details = detailsOf(place);
+    const isTool = details !== undefined && runsTool(details.attributes);
+    const { model, input, output }: Usage = details && !isTool ? usageOf(details.attributes) : {};
+    const end = after(trace, place);
+    inputFrom[place] = Math.max(inputFrom[place + 1]!, inputFrom[end]! + (input ?? 0));
+    outputFrom[place] = Math.max(outputFrom[place + 1]!, outputFrom[end]! + (output ?? 0));
     if (!details) {
       continue;
     }
     const failure = trace.status[place] === ERROR ? oneLine(messageOf(details)) : '';
     const about = oneLine(aboutOf(details, nameOf(trace, place)));
-    const events = details.events.slice(0, MOST_EVENTS).map(({ name, after }) => ({ name, after }));
+    const events = details.events.slice(0, MOST_EVENTS).map((event) => ({ name: event.name, after: event.after }));
     spans[place] = { about, failure, events };
-    const { model, input, output } = usageOf(details.attributes);
-    const operation = textAt(details.attributes, 'gen_ai.operation.name');
-    genAi.tools += Number(operation === 'execute_tool');
-    if (
-      (model ?? input ?? output) !== undefined &&
-      operation !== 'execute_tool' &&
-      counted > place + trace.below[place]!
-    ) {
+    genAi.tools += Number(isTool);
+    if ((model ?? input ?? output) !== undefined && counted >= end) {
       counted = place;
       genAi.calls++;
-      genAi.input += input ?? 0;
-      genAi.output += output ?? 0;
       if (model && !genAi.models.includes(model)) {
         genAi.models.unshift(model);
       }
     }
   }
-  return { spans, genAi };
+  return { spans, genAi: { ...genAi, input: inputFrom[0]!, output: outputFrom[0]! } };
 }
 
 function messageOf({ message, attributes, events }: Details): string {
@@ -88,7 +88,7 @@ function aboutOf({ attributes }: Details, name: string): string {
     model ??
     (path && (query ? `${path}?${query.replace(/^\?/, '')}` : path)) ??
     first('url.full', 'http.url')?.replace(/^https?:\/\//, '') ??
-    first('http.target', 'http.route', 'messaging.destination.name', 'gen_ai.tool.name', 'server.address');
+    first('http.target', 'http.route', 'messaging.destination.name', ...TOOL_NAME, 'server.address');
   const tokens = (input ?? output) === undefined ? '' : `${input ?? 0} → ${output ?? 0} tokens`;
   return [first('http.response.status_code', 'http.status_code'), target && !name.includes(target) && target, tokens]
     .filter(Boolean)

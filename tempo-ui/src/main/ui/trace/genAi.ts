@@ -1,7 +1,12 @@
-// Reads the attributes and events of OpenTelemetry's conventions for generative AI: https://opentelemetry.io/docs/specs/semconv/gen-ai/
+// Reads spans of language models: OpenTelemetry's conventions (https://opentelemetry.io/docs/specs/semconv/gen-ai/),
+// Vercel's AI SDK and OpenInference.
 
-import { textAt, type Attribute } from '../api/values';
+import { textAt, textOf, type Attribute } from '../api/values';
+import { listed, message, part, partsIn, toolCall, type Message } from './messages';
+import { numbered, type Fields } from './numbered';
+import { openInferenceConversation } from './openInference';
 import type { Details } from './otlp';
+import { vercelConversation } from './vercelAi';
 
 export interface Usage {
   model?: string;
@@ -10,121 +15,88 @@ export interface Usage {
   output?: number;
 }
 
-export interface Message {
-  role: string;
-  /** Whether the model or the tool produced it in this span. */
-  isOutput: boolean;
-  /** A part without a label is plain text. */
-  parts: { label?: string; text: string }[];
-}
-
-type Json = Record<string, unknown>;
+const MODEL = [
+  'gen_ai.response.model',
+  'gen_ai.request.model',
+  'ai.response.model',
+  'ai.model.id',
+  'llm.model_name',
+  'embedding.model_name',
+];
+const INPUT_TOKENS = [
+  'gen_ai.usage.input_tokens',
+  'gen_ai.usage.prompt_tokens',
+  'ai.usage.inputTokens',
+  'ai.usage.promptTokens',
+  'ai.usage.tokens',
+  'llm.token_count.prompt',
+];
+const OUTPUT_TOKENS = [
+  'gen_ai.usage.output_tokens',
+  'gen_ai.usage.completion_tokens',
+  'ai.usage.outputTokens',
+  'ai.usage.completionTokens',
+  'llm.token_count.completion',
+];
+export const TOOL_NAME = ['gen_ai.tool.name', 'ai.toolCall.name', 'tool.name'];
 
 export function usageOf(attributes: Attribute[]): Usage {
-  const first = (...keys: string[]) => keys.map((key) => textAt(attributes, `gen_ai.${key}`)).find(Boolean);
-  const tokens = (...keys: string[]) => (/^\d+$/.test(first(...keys) ?? '') ? Number(first(...keys)) : undefined);
-  return {
-    model: first('response.model', 'request.model'),
-    input: tokens('usage.input_tokens', 'usage.prompt_tokens'),
-    output: tokens('usage.output_tokens', 'usage.completion_tokens'),
+  // Most spans are not of models, and this runs for each span of a trace.
+  const own = attributes.filter(({ key }) => /^(gen_ai|ai|llm|embedding)\./.test(key));
+  const texts = (keys: string[]) => (own.length > 0 ? keys.map((key) => textAt(own, key)) : []);
+  const tokens = (keys: string[]) => {
+    const count = texts(keys).find((text) => /^\d+$/.test(text ?? ''));
+    return count === undefined ? undefined : Number(count);
   };
+  return { model: texts(MODEL).find(Boolean), input: tokens(INPUT_TOKENS), output: tokens(OUTPUT_TOKENS) };
 }
 
-/** The conversation of a span, from the current attributes, the older numbered ones, or events. */
-export function conversationOf({ attributes, events }: Details): Message[] {
+export function runsTool(attributes: Attribute[]): boolean {
+  return (
+    textAt(attributes, 'gen_ai.operation.name') === 'execute_tool' ||
+    textAt(attributes, 'openinference.span.kind') === 'TOOL' ||
+    textAt(attributes, 'ai.toolCall.name') !== undefined
+  );
+}
+
+/** The conversation of a span. Libraries may write several conventions, so input and output each come from one. */
+export function conversationOf(details: Details): Message[] {
+  const fields: Fields = new Map(details.attributes.map(({ key, value }) => [key, textOf(value)]));
+  const all = [genAiConversation(details, fields), vercelConversation(fields), openInferenceConversation(fields)];
+  const side = (isOutput: boolean) =>
+    all.map((messages) => messages.filter((one) => one.isOutput === isOutput)).find(({ length }) => length > 0) ?? [];
+  return [...side(false), ...side(true)];
+}
+
+/** From the current attributes, the older numbered ones, or events. */
+function genAiConversation({ attributes, events }: Details, fields: Fields): Message[] {
   const all = [...attributes, ...events.flatMap((event) => event.attributes)];
-  const single = (key: string, role: string, isOutput: boolean, label?: string): Message[] => {
-    const text = textAt(all, key);
-    return text ? [{ role, isOutput, parts: label ? [{ label, text }] : partsOf(parsed(text) ?? text) }] : [];
-  };
-  const tool = textAt(attributes, 'gen_ai.tool.name') ?? 'tool';
+  const text = (key: string) => textAt(all, `gen_ai.${key}`);
   return [
-    ...single('gen_ai.system_instructions', 'system', false),
-    ...listed(all, 'gen_ai.input.messages', false),
-    ...listed(all, 'gen_ai.prompt', false),
-    ...numbered(attributes, 'gen_ai.prompt', false),
-    ...events.flatMap(({ name, attributes: fields }) => {
+    ...message('system', false, partsIn(text('system_instructions'))),
+    ...listed(text('input.messages'), false),
+    ...listed(text('prompt'), false),
+    ...numbered(fields, 'gen_ai.prompt').map((one) => numberedMessage(one, false)),
+    ...events.flatMap(({ name, attributes: own }) => {
       const [isMessage, role] = /^gen_ai\.(?:(system|user|assistant|tool)\.message|choice)$/.exec(name) ?? [];
-      const text = ['content', 'message', 'gen_ai.event.content'].map((key) => textAt(fields, key)).find(Boolean);
-      return isMessage && text
-        ? [{ role: role ?? 'assistant', isOutput: !role, parts: partsOf(parsed(text) ?? text) }]
-        : [];
+      const content = ['content', 'message', 'gen_ai.event.content'].map((key) => textAt(own, key)).find(Boolean);
+      return isMessage ? message(role ?? 'assistant', !role, partsIn(content)) : [];
     }),
-    ...listed(all, 'gen_ai.output.messages', true),
-    ...listed(all, 'gen_ai.completion', true),
-    ...numbered(attributes, 'gen_ai.completion', true),
-    ...single('gen_ai.tool.call.arguments', 'assistant', false, `calls ${tool}`),
-    ...single('gen_ai.tool.call.result', 'tool', true, 'result'),
+    ...listed(text('output.messages'), true),
+    ...listed(text('completion'), true),
+    ...numbered(fields, 'gen_ai.completion').map((one) => numberedMessage(one, true)),
+    ...toolCall(text('tool.name'), text('tool.call.arguments'), text('tool.call.result')),
   ];
 }
 
-/** A value that is not a list of messages, such as a truncated one, is shown unchanged. */
-function listed(attributes: Attribute[], key: string, isOutput: boolean): Message[] {
-  const text = textAt(attributes, key);
-  const list = parsed(text ?? '');
-  if (!Array.isArray(list)) {
-    return text ? [{ role: isOutput ? 'output' : 'input', isOutput, parts: [{ text }] }] : [];
-  }
-  return list.map((message: Json | null) => ({
-    role: asText(message?.role ?? 'unknown'),
-    isOutput,
-    parts: partsOf(message?.parts ?? message),
+function numberedMessage(fields: Fields, isOutput: boolean): Message {
+  const calls = numbered(fields, 'tool_calls').map((call) => ({
+    label: `calls ${call.get('name') ?? 'tool'}`,
+    text: call.get('arguments') ?? '',
   }));
-}
-
-function numbered(attributes: Attribute[], prefix: string, isOutput: boolean): Message[] {
-  const messages: Message[] = [];
-  for (let i = 0; attributes.some(({ key }) => key.startsWith(`${prefix}.${i}.`)); i++) {
-    const field = (name: string) => textAt(attributes, `${prefix}.${i}.${name}`);
-    const parts: Message['parts'] = field('content') ? [{ text: field('content')! }] : [];
-    for (let call = 0; field(`tool_calls.${call}.name`); call++) {
-      parts.push({
-        label: `calls ${field(`tool_calls.${call}.name`)}`,
-        text: field(`tool_calls.${call}.arguments`) ?? '',
-      });
-    }
-    messages.push({ role: field('role') ?? (isOutput ? 'assistant' : 'user'), isOutput, parts });
-  }
-  return messages;
-}
-
-function partsOf(value: unknown): Message['parts'] {
-  if (Array.isArray(value)) {
-    return value.flatMap(partsOf);
-  }
-  if (typeof value !== 'object' || value === null) {
-    return value === null || value === undefined ? [] : [{ text: asText(value) }];
-  }
-  const part = value as Json;
-  const call = part.type === 'tool_call' ? part : (part.function as Json | undefined);
-  if (call) {
-    return [{ label: `calls ${asText(call.name)}`, text: asText(call.arguments) }];
-  }
-  if (part.type === 'tool_call_response') {
-    return [{ label: 'result', text: asText(part.response ?? part.result) }];
-  }
-  if (part.type === 'text' || part.type === 'reasoning') {
-    return [{ label: part.type === 'reasoning' ? 'reasoning' : undefined, text: asText(part.content ?? part.text) }];
-  }
-  return part.type === undefined && (part.content ?? part.tool_calls)
-    ? partsOf([part.content, part.tool_calls])
-    : [{ label: asText(part.type ?? 'data'), text: asText(part) }];
-}
-
-function asText(value: unknown): string {
-  return typeof value === 'string' ? value : (JSON.stringify(value) ?? '');
-}
-
-/** Undefined unless the text is a JSON list or object. Numbers keep their digits in browsers that support it. */
-function parsed(text: string): unknown {
-  const { rawJSON } = JSON as { rawJSON?(source: string): unknown };
-  try {
-    return /^\s*[[{]/.test(text)
-      ? JSON.parse(text, (_, value: unknown, context?: { source?: string }) =>
-          typeof value === 'number' && rawJSON && context?.source ? rawJSON(context.source) : value,
-        )
-      : undefined;
-  } catch {
-    return undefined;
-  }
+  return {
+    role: fields.get('role') ?? (isOutput ? 'assistant' : 'user'),
+    isOutput,
+    parts: [...part(fields.get('content')), ...calls],
+  };
 }

@@ -81,6 +81,8 @@ function numberIn(value: string | number | undefined, prefix: string, names: str
 export const kindOf = (span: OtlpSpan) => numberIn(span.kind, 'SPAN_KIND_', KIND_NAMES);
 export const statusOf = (span: OtlpSpan) => numberIn(span.status?.code, 'STATUS_CODE_', STATUS_NAMES);
 
+const startOf = (span: OtlpSpan) => BigInt(span.startTimeUnixNano ?? 0);
+
 export function resourceSpansIn(trace: OtlpTrace): ResourceSpans[] {
   return trace.resourceSpans ?? trace.batches ?? trace.trace?.resourceSpans ?? [];
 }
@@ -104,7 +106,7 @@ export function detailsIn(trace: OtlpTrace): Details[] {
     attributes: span.attributes ?? [],
     events: (span.events ?? []).map((event) => ({
       name: event.name ?? '',
-      after: Number(BigInt(event.timeUnixNano ?? 0) - BigInt(span.startTimeUnixNano ?? 0)),
+      after: startOf(span) === 0n ? 0 : Number(BigInt(event.timeUnixNano ?? 0) - startOf(span)),
       attributes: event.attributes ?? [],
     })),
     links: (span.links ?? []).map((link) => ({
@@ -134,9 +136,15 @@ export function oneTraceOf(traces: OtlpTrace, id: string): OtlpTrace {
 export function outlineOf(traces: OtlpTrace, id: string): Outline {
   const wanted = spansIn(traces)
     .filter(({ span }) => idIn(span.traceId) === id)
-    .map((one) => ({ ...one, start: BigInt(one.span.startTimeUnixNano ?? 0) }));
+    .map((one) => ({ ...one, start: startOf(one.span) }));
   wanted.sort((a, b) => (a.start < b.start ? -1 : a.start > b.start ? 1 : 0));
-  const start = wanted[0]?.start ?? 0n;
+  const start = wanted.find((one) => one.start > 0n)?.start ?? 0n;
+  // As in the server's outline, a span without a start begins with the trace, and does not make it longer.
+  const durations = wanted.map((one) => Math.max(0, Number(BigInt(one.span.endTimeUnixNano ?? 0) - one.start)));
+  const length = wanted.reduce(
+    (most, one, i) => (one.start < start ? most : Math.max(most, Number(one.start - start) + durations[i]!)),
+    0,
+  );
   const texts = new Map<string, number>();
   const text = (one: string) => texts.get(one) ?? (texts.set(one, texts.size), texts.size - 1);
   const ids = wanted.map(({ span }) => idIn(span.spanId));
@@ -146,8 +154,8 @@ export function outlineOf(traces: OtlpTrace, id: string): Outline {
     spans: {
       parent: parentsOf(ids, spans), // must come first: it appends to `ids`
       ids: Uint32Array.from(ids.flatMap(halves)),
-      start: wanted.map((one) => Number(one.start - start)),
-      duration: wanted.map(({ span, start }) => Math.max(0, Number(BigInt(span.endTimeUnixNano ?? 0) - start))),
+      start: wanted.map((one) => Math.max(0, Number(one.start - start))),
+      duration: durations.map((nanos) => (nanos <= length ? nanos : 0)),
       service: wanted.map(({ resource }) => text(textOf(resource.find(({ key }) => key === 'service.name')?.value))),
       name: spans.map((span) => text(span.name ?? '')),
       kind: spans.map(kindOf),
