@@ -42,8 +42,8 @@ test('a condition is added where it narrows the spans', () => {
 
 test('words and parentheses are conditions, too', () => {
   equal(
-    narrowed('{ "a b" && (x = 1 || (y = 2 && z = 3)) }', FAILED),
-    '{ "a b" && (x = 1 || (y = 2 && z = 3)) && status = error }',
+    narrowed('{ words("a b") && (x = 1 || (y = 2 && z = 3)) }', FAILED),
+    '{ words("a b") && (x = 1 || (y = 2 && z = 3)) && status = error }',
   );
 });
 

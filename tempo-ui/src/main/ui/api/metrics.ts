@@ -2,7 +2,6 @@ import { reportPartial } from '../state/partial';
 import type { Range } from '../state/range';
 import { askJson } from './client';
 import { literalOf, textOf, type Attribute } from './values';
-import { forServer } from './words';
 
 export interface Exemplar {
   labels?: Attribute[];
@@ -54,11 +53,10 @@ export async function seriesOf(
   signal?: AbortSignal,
   step = stepOf(range),
 ): Promise<MetricsAnswer> {
-  const q = await forServer(query, range);
   const first = Math.min(range.end, Math.ceil(range.start / step) * step);
   const last = Math.max(first, (Math.ceil(Math.min(range.end, Date.now() / 1000) / step) - 1) * step);
   const partial = async (start: number, end: number, at: number): Promise<MetricsAnswer> => {
-    const answer = end > start ? await askMetrics('query', { q, start, end }, signal) : {};
+    const answer = end > start ? await askMetrics('query', { q: query, start, end }, signal) : {};
     return {
       series: answer.series
         ?.filter(({ value }) => Number(value))
@@ -66,7 +64,8 @@ export async function seriesOf(
     };
   };
   const whole = async (): Promise<MetricsAnswer> => {
-    const answer = last > first ? await askMetrics('query_range', { q, start: first, end: last, step }, signal) : {};
+    const answer =
+      last > first ? await askMetrics('query_range', { q: query, start: first, end: last, step }, signal) : {};
     return {
       series: answer.series?.map((one) => ({
         ...one,
@@ -117,7 +116,7 @@ export function stepOf({ start, end }: Range): number {
 
 /** One value for each series, for the whole of a range. */
 export async function valuesOf(query: string, range: Range, signal?: AbortSignal): Promise<Series[]> {
-  return (await askMetrics('query', { q: await forServer(query, range), ...range }, signal)).series ?? [];
+  return (await askMetrics('query', { q: query, ...range }, signal)).series ?? [];
 }
 
 /** The number of spans that a query selects in a range. */

@@ -3,7 +3,6 @@ import type { Diagnosis } from './cause';
 import { ApiError, askJson } from './client';
 import { stream } from './stream';
 import type { Attribute } from './values';
-import { forServer } from './words';
 
 export interface FoundSpan {
   spanID: string;
@@ -41,8 +40,7 @@ let streams = true;
 
 /** Searches, and yields the complete result so far each time it grows. */
 export async function* search(request: SearchRequest, signal: AbortSignal): AsyncGenerator<SearchAnswer> {
-  const { range, limit } = request;
-  const query = await forServer(request.query, range);
+  const { query, range, limit } = request;
   if (streams) {
     const found = new Map<string, FoundTrace>();
     let last: SearchAnswer = {};
@@ -71,8 +69,5 @@ export async function* search(request: SearchRequest, signal: AbortSignal): Asyn
 
 /** Searches without intermediate results. */
 export async function tracesOf({ query, range, limit }: SearchRequest, signal: AbortSignal): Promise<FoundTrace[]> {
-  return (
-    (await askJson<SearchAnswer>('api/search', { q: await forServer(query, range), limit, ...range }, signal)).traces ??
-    []
-  );
+  return (await askJson<SearchAnswer>('api/search', { q: query, limit, ...range }, signal)).traces ?? [];
 }

@@ -41,16 +41,10 @@ export function literalOf(value: Value | undefined): string | undefined {
 
 /**
  * A regular expression in TraceQL syntax for texts that contain these words in this order.
- *
- * @param wholeNumbers whether a number at either end must not be part of a longer one
  */
-export function containing(words: string, wholeNumbers = false): string {
+export function containing(words: string): string {
   const quoted = words.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(/\s+/g, '.*');
-  const [before, after] = [
-    wholeNumbers && /^\d/.test(words) ? '.*\\b' : '.*',
-    wholeNumbers && /\d$/.test(words) ? '(\\D.*)?' : '.*',
-  ];
-  return JSON.stringify(`(?i)${before}${quoted}${after}`);
+  return JSON.stringify(`(?i).*${quoted}.*`);
 }
 
 /** Serialized by hand, because a JavaScript number cannot hold every 64-bit integer. */

@@ -1,19 +1,20 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { ApiError } from '../api/client';
-import { fieldNames } from '../api/tags';
+import { interpret, type Interpretation } from '../api/text';
 import { visible } from '../api/values';
 import { Problem } from '../parts/Parts';
 import { usePartial } from '../state/partial';
 import { rangeOf } from '../state/range';
 import { change, currentView, show, type View } from '../state/url';
 import { Builder } from './Builder';
-import { filterOf, traceIdIn } from './conditions';
+import { filterOf } from './conditions';
 import { Library } from './Library';
 import { useCorrection, useMistake } from './mistake';
 import { QueryBox } from './QueryBox';
 import { RangeField } from './RangeField';
-import { isPlain, understood } from './typed';
+import { isPlain } from './typed';
+import { withWordsFunction } from './words';
 
 interface Props {
   view: View;
@@ -37,19 +38,39 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain }: P
   const range = () => rangeOf(currentView());
   const wrong = mistake === 'unknown' ? undefined : mistake;
   const correction = useCorrection(wrong || draft === query ? draft : '', range);
-  const run = async (typed: string) => {
-    const id = traceIdIn(typed);
-    if (id) {
-      show({ p: 'trace', id });
-      return;
-    }
-    const meant = understood(typed, isPlain(typed) && /[=<>~]/.test(typed) ? await fieldNames('', range()) : []);
-    setDraft(meant);
-    if (meant === (currentView().q ?? '')) {
+  const [meant, setMeant] = useState<Interpretation>();
+  const [notInterpreted, setNotInterpreted] = useState<unknown>();
+  const interpreting = useRef<AbortController>();
+  useEffect(() => () => interpreting.current?.abort(), []);
+  const runQuery = (q: string) => {
+    setDraft(q);
+    if (q === (currentView().q ?? '')) {
       setRuns(runs + 1);
       onAgain();
     } else {
-      change({ q: meant, limit: undefined });
+      change({ q, limit: undefined });
+    }
+  };
+  const run = async (typed: string) => {
+    interpreting.current?.abort();
+    setNotInterpreted(undefined);
+    if (!isPlain(typed)) {
+      runQuery(withWordsFunction(typed.trim()));
+      return;
+    }
+    const { signal } = (interpreting.current = new AbortController());
+    try {
+      const answer = await interpret(typed, range(), signal);
+      setMeant(answer);
+      if (answer.traceID) {
+        show({ p: 'trace', id: answer.traceID });
+      } else {
+        runQuery(answer.query);
+      }
+    } catch (reason) {
+      if (!signal.aborted) {
+        setNotInterpreted(reason);
+      }
     }
   };
   return (
@@ -83,6 +104,8 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain }: P
         )}
         {(!mistake || filterOf(query)) && <Builder query={filterOf(draft) ? draft : query} range={range} onRun={run} />}
       </section>
+      {meant?.query === query && meant.notes.map((note) => <p class="note">{visible(note)}</p>)}
+      {notInterpreted !== undefined && <Problem failure={notInterpreted} />}
       {partial && <p class="note">{`The figures are partial: ${visible(partial)}`}</p>}
       {failure !== undefined && !mistake && <Problem failure={failure} />}
     </>

@@ -49,7 +49,7 @@ export function conditionsOf(query: string): Condition[] | undefined {
 
 function conditionIn(query: string, part: Token[]): Condition | undefined {
   const [first, operator, value] = part;
-  if (first && (part.length === 1 ? first.kind === 'string' : first.text === '(')) {
+  if (first && (first.text === '(' || (first.text === 'words' && operator?.text === '('))) {
     return { field: '', operator: '', value: query.slice(first.from, part.at(-1)!.to) };
   }
   const isComparison =

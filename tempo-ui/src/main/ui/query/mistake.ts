@@ -1,12 +1,11 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import { ApiError, askJson, type Place } from '../api/client';
-import { fieldNames } from '../api/tags';
+import { interpret } from '../api/text';
 import { useAnswer } from '../state/answer';
 import type { Range } from '../state/range';
 import { measures } from './stages';
-import { withCorrections } from './typed';
-import { withoutWords } from './words';
+import { isPlain } from './typed';
 
 /** A range of the text, and the server's error message for it. */
 export interface Mistake {
@@ -41,7 +40,7 @@ export function useMistake(text: string, refused: boolean): Mistake | undefined 
           }
         },
       );
-    const timer = refused || /^\s*[{(]/.test(text) ? setTimeout(look, refused ? 0 : PAUSE_MILLIS) : undefined;
+    const timer = refused || (text.trim() && !isPlain(text)) ? setTimeout(look, refused ? 0 : PAUSE_MILLIS) : undefined;
     return () => {
       control.abort();
       clearTimeout(timer);
@@ -56,14 +55,7 @@ export function useMistake(text: string, refused: boolean): Mistake | undefined 
 /** A valid query that the user probably meant by this one; undefined if there is nothing to correct. */
 export function useCorrection(query: string, range: () => Range): string | undefined {
   const { value, running } = useAnswer(
-    async (signal) => {
-      if (withCorrections(query, []) === query) {
-        return undefined;
-      }
-      const corrected = withCorrections(query, await fieldNames('', range()));
-      await check(corrected, signal);
-      return corrected;
-    },
+    async (signal) => (query && !isPlain(query) ? (await interpret(query, range(), signal)).correction : undefined),
     [query],
   );
   return running ? undefined : value;
@@ -71,11 +63,7 @@ export function useCorrection(query: string, range: () => Range): string | undef
 
 /** Validates a query on the server. The range is so old that no data is read. */
 function check(query: string, signal: AbortSignal): Promise<unknown> {
-  return askJson(
-    measures(query) ? 'api/metrics/query' : 'api/search',
-    { q: withoutWords(query), start: 1, end: 2 },
-    signal,
-  );
+  return askJson(measures(query) ? 'api/metrics/query' : 'api/search', { q: query, start: 1, end: 2 }, signal);
 }
 
 /**

@@ -1,3 +1,4 @@
+import { withWordsFunction } from '../query/words';
 import { Store, useStore } from './store';
 
 /** The state of the page: the parameters of its URL. */
@@ -6,7 +7,8 @@ export type View = Readonly<Record<string, string | undefined>>;
 const shown = new Store(currentView());
 
 export function currentView(): View {
-  return Object.fromEntries(new URLSearchParams(location.search));
+  const view = Object.fromEntries(new URLSearchParams(location.search));
+  return view.q ? { ...view, q: withWordsFunction(view.q) } : view;
 }
 
 /** The URL of a view. Parameters without a value are omitted; the tenant is kept. */

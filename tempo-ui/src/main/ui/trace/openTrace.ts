@@ -1,12 +1,12 @@
 import { diagnosisOf, diagnosisOfSpans, type Diagnosis } from '../api/cause';
 import { ApiError, askBytes, askJson, askProtobuf } from '../api/client';
-import { forServer } from '../api/words';
+import { spansWith } from '../query/words';
 import type { EventOfSpan } from './analysis';
 import { analyst, WORTH_A_WORKER, type Analyst } from './analyst';
 import type { Annotations } from './annotations';
 import type { Move } from './clocks';
 import { otlpOf } from './file';
-import { attributesOfLarge, groupsOfLarge, secondsOf } from './largeTrace';
+import { attributesOfLarge, groupsOfLarge } from './largeTrace';
 import { ERROR, idOf, type Trace } from './model';
 import { detailsIn, type Details, type OtlpTrace } from './otlp';
 import { askOutline, bodyOf } from './request';
@@ -159,7 +159,7 @@ export class OpenTrace {
     if (this.isFile) {
       throw new ApiError(0, 'Filters need the server, and this trace is from a file: look for text.');
     }
-    const q = await forServer(isFilter ? wanted : `{ ${JSON.stringify(wanted.trim())} }`, secondsOf(this.trace));
+    const q = isFilter ? wanted : spansWith(wanted);
     return this.analyst.placesOf(
       new Uint8Array(await (await askProtobuf(`api/v2/traces/${this.id}/outline`, { q }, signal)).arrayBuffer()),
     );

@@ -1,13 +1,12 @@
 import { useState } from 'preact/hooks';
 
 import { valuesOf } from '../../api/metrics';
-import { fieldNames } from '../../api/tags';
+import { interpret } from '../../api/text';
 import { visible } from '../../api/values';
 import { amount, count, shortened, time } from '../../parts/format';
 import { Problem, Service } from '../../parts/Parts';
 import { narrowed } from '../../query/conditions';
 import { selecting } from '../../query/spanFilters';
-import { understood } from '../../query/typed';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { change, linkTo, type View } from '../../state/url';
@@ -45,7 +44,7 @@ export function Explain({ view, range }: { view: View; range: Range }) {
         onSubmit={async (event) => {
           event.preventDefault();
           const typed = String(new FormData(event.currentTarget).get('sel'));
-          change({ sel: understood(typed, await fieldNames('', range)) });
+          change({ sel: (await interpret(typed, range)).query });
         }}
       >
         <label>

@@ -2,10 +2,8 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { ApiError, askJson } from '../../api/client';
 import type { FoundTrace, SearchAnswer } from '../../api/search';
-import { forServer } from '../../api/words';
 import { count } from '../../parts/format';
 import { QueryBar } from '../../query/QueryBar';
-import { rangeOf } from '../../state/range';
 import { useView } from '../../state/url';
 import { Results, hasFailed, newestFirst } from '../search/Results';
 import { withKnown } from '../search/useSearch';
@@ -53,7 +51,7 @@ export function Live() {
         const limit = cursor === '0' ? FIRST : AT_ONCE;
         const answer = await askJson<SearchAnswer & { cursor: string }>(
           'api/search',
-          { q: await forServer(withKnown(query), rangeOf({})), limit, cursor },
+          { q: withKnown(query), limit, cursor },
           control.signal,
         );
         const first = cursor === '0';

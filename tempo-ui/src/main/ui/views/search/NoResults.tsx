@@ -1,12 +1,11 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import { tracesOf } from '../../api/search';
+import { suggest, type Suggestions } from '../../api/text';
 import { visible } from '../../api/values';
 import { time } from '../../parts/format';
 import { Copy } from '../../parts/Parts';
-import { conditionText, filterOf, queryOf, type Condition } from '../../query/conditions';
 import { stagesOf, written } from '../../query/stages';
-import { variantsOf } from '../../query/typed';
 import type { Range } from '../../state/range';
 import { currentView, linkTo, type View } from '../../state/url';
 import { startMillis } from './Results';
@@ -19,30 +18,11 @@ const LOOK_AGAIN_MILLIS = 2000;
 type Reason =
   | { kind: 'no spans' }
   | { kind: 'none then'; newest: number }
-  | { kind: 'none match'; conditions: Condition[]; variants: string[]; last?: number };
+  | { kind: 'none match'; advice?: Suggestions; last?: number };
 
 async function newestOf(query: string, range: Range, signal: AbortSignal): Promise<number | undefined> {
   const [newest] = await tracesOf({ query, range, limit: 1 }, signal);
   return newest && startMillis(newest);
-}
-
-/** Queries that differ from this one in a single condition, and that find something. */
-async function variantsThatMatch(query: string, range: Range, signal: AbortSignal): Promise<string[]> {
-  const conditions = filterOf(query) ?? [];
-  const variants = conditions.flatMap((old) =>
-    variantsOf(old).map((variant) => queryOf(conditions.map((one) => (one === old ? variant : one)))),
-  );
-  const found = await Promise.all(variants.map((variant) => newestOf(variant, range, signal).catch(() => undefined)));
-  return variants.filter((_, i) => found[i] !== undefined).map((spans) => written({ ...stagesOf(query), spans }));
-}
-
-/** The conditions that keep a query from finding anything: removing any one of them gives results. */
-async function tooMany(query: string, range: Range, signal: AbortSignal): Promise<Condition[]> {
-  const conditions = filterOf(query) ?? [];
-  const others =
-    conditions.length > 1 ? conditions.map((left) => queryOf(conditions.filter((one) => one !== left))) : [];
-  const found = await Promise.all(others.map((other) => newestOf(other, range, signal)));
-  return conditions.filter((_, i) => found[i] !== undefined);
 }
 
 /** Says why nothing was found, and what to do. While there are no spans at all, it waits for the first. */
@@ -56,11 +36,8 @@ export function NoResults({ view, range, onSpans }: { view: View; range: Range; 
     const look = async () => {
       const now = Math.ceil(Date.now() / 1000);
       if (query && (await newestOf('{}', range, signal))) {
-        const [conditions, variants] = await Promise.all([
-          tooMany(query, range, signal),
-          variantsThatMatch(query, range, signal),
-        ]);
-        setReason({ kind: 'none match', conditions, variants });
+        setReason({ kind: 'none match' });
+        setReason({ kind: 'none match', advice: await suggest(stagesOf(query).spans || '{ }', range, signal) });
         const last =
           range.start > now - DAY
             ? await newestOf(stagesOf(query).spans, { start: now - DAY, end: now }, signal)
@@ -101,35 +78,12 @@ export function NoResults({ view, range, onSpans }: { view: View; range: Range; 
       </div>
     );
   }
-  const { conditions, variants, last } = reason;
+  const { advice, last } = reason;
   return (
     <div class="nothing">
       <h1>No span matches</h1>
       <p>There are traces in this time, but none with all that the query asks for.</p>
-      {variants.map((variant) => (
-        <p class="correction">
-          Did you mean
-          <a class="chip" href={linkTo({ ...view, q: variant })}>
-            <code>{visible(variant)}</code>
-          </a>
-        </p>
-      ))}
-      {conditions.length > 0 && (
-        <p>
-          Some match without{' '}
-          {conditions.map((left) => (
-            <a
-              class="chip"
-              href={linkTo({
-                ...view,
-                q: queryOf((filterOf(query) ?? []).filter((one) => conditionText(one) !== conditionText(left))),
-              })}
-            >
-              <code>{visible(conditionText(left))}</code>
-            </a>
-          ))}
-        </p>
-      )}
+      {advice && <Advice {...advice} view={view} />}
       {last !== undefined && <p>{`The last match is from ${time(last)}.`}</p>}
       {last !== undefined && (
         <a class="button" href={hourAround(last, view)}>
@@ -145,6 +99,33 @@ export function NoResults({ view, range, onSpans }: { view: View; range: Range; 
         </a>
       )}
     </div>
+  );
+}
+
+function Advice({ notes, suggestions, view }: Suggestions & { view: View }) {
+  const link = (spans: string, label = spans) => (
+    <a class="chip" href={linkTo({ ...view, q: written({ ...stagesOf(view.q ?? ''), spans }) })}>
+      <code>{visible(label)}</code>
+    </a>
+  );
+  const fewer = suggestions.filter(({ kind }) => kind === 'without');
+  return (
+    <>
+      {notes.map((note) => (
+        <p>{visible(note)}</p>
+      ))}
+      {suggestions
+        .filter(({ kind }) => kind !== 'without')
+        .map(({ kind, query }) => (
+          <p class="correction">
+            {kind === 'same_trace' ? 'They match in different spans of the same trace:' : 'Did you mean'}
+            {link(query)}
+          </p>
+        ))}
+      {fewer.length > 0 && (
+        <p class="fewer">Some match without {fewer.map(({ query, leftOut }) => link(query, leftOut))}</p>
+      )}
+    </>
   );
 }
 

@@ -1,10 +1,8 @@
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 
-import { limitOfWords } from '../../api/words';
 import { Copy } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
 import { calculates, measures } from '../../query/stages';
-import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { change, linkTo, useView, type View } from '../../state/url';
 import { AddColumn } from './Columns';
@@ -28,7 +26,6 @@ export function Search() {
   const [state, cancel] = useSearch(view, limit, runs, restored?.state);
   const { answer, range, running, failure } = state;
   const answered = { ...view, q: state.query };
-  const { value: warning } = useAnswer(() => limitOfWords(state.query ?? '', range), [range]);
   useLayoutEffect(() => {
     if (restored) {
       document.querySelector('main')!.scrollTop = restored.scrollTop;
@@ -58,7 +55,6 @@ export function Search() {
       <div class={running ? 'progress running' : 'progress'} aria-hidden="true">
         <i style={{ width: `${totalJobs > 0 ? Math.max(4, (100 * completedJobs) / totalJobs) : 30}%` }} />
       </div>
-      {warning && <p class="note">{warning}</p>}
       {measures(query) && <QueryChart query={query} range={range} />}
       {traces.length > 0 && (
         <>

@@ -17,6 +17,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.concurrent.Callable;
 
 /**
@@ -35,6 +36,14 @@ abstract class ApiCommand implements Callable<Integer> {
     /** What to ask; called once. */
     abstract ApiRequest request();
 
+    /** Called before {@link #request}, for a command that has to ask the server something first. */
+    void prepare(TempoApi api) {}
+
+    /** Lines for standard error after an answer was shown as text. */
+    List<String> advice(JsonNode answer, TempoApi api) {
+        return List.of();
+    }
+
     /**
      * Shows an answer.
      *
@@ -48,11 +57,15 @@ abstract class ApiCommand implements Callable<Integer> {
         Terminal terminal = display.terminal();
         PrintWriter out = spec.commandLine().getOut();
         try (TempoApi api = connection.open()) {
+            prepare(api);
             TempoApi.Answer answer = api.get(request());
             if (json) {
                 out.println(terminal.unicode() ? answer.text() : ascii(answer.text()));
             } else {
-                show(answer.json(), terminal, out);
+                JsonNode shown = answer.json();
+                show(shown, terminal, out);
+                out.flush();
+                advice(shown, api).forEach(this::note);
             }
             answer.partial().ifPresent(this::warn);
             return 0;
@@ -77,7 +90,12 @@ abstract class ApiCommand implements Callable<Integer> {
 
     /** One line beside the answer. */
     final void warn(String message) {
-        spec.commandLine().getErr().println("warning: " + Cells.clean(message));
+        note("warning: " + message);
+    }
+
+    /** One line on standard error. */
+    final void note(String line) {
+        spec.commandLine().getErr().println(Cells.clean(line));
     }
 
     /** The command line is wrong. */

@@ -3,6 +3,7 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
+import io.tempo.app.client.TempoApi;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.TimeOptions;
 import io.tempo.core.search.DetailsHint;
@@ -13,6 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.io.PrintWriter;
+import java.util.List;
 
 /** {@code tempo query search}. */
 @Command(
@@ -24,7 +26,9 @@ final class SearchCommand extends ApiCommand {
 
     @Parameters(
             paramLabel = "QUERY",
-            description = "TraceQL, such as '{ status = error && duration > 1s }'")
+            description =
+                    "TraceQL, such as '{ status = error && duration > 1s }'; or words, key=value or"
+                            + " a line with a trace id")
     private String query;
 
     @Mixin private TimeOptions times;
@@ -41,8 +45,10 @@ final class SearchCommand extends ApiCommand {
             description = "also show up to this many matched spans per span set")
     private Integer spansPerSpanSet;
 
+    private TypedQuery.Meant meant;
+
     @Override
-    ApiRequest request() {
+    void prepare(TempoApi api) {
         if (TypedQuery.isMetrics(query)) {
             throw wrong("this is a metrics query: run it with 'tempo query metrics'");
         }
@@ -52,9 +58,20 @@ final class SearchCommand extends ApiCommand {
         if (spansPerSpanSet != null && spansPerSpanSet < 1) {
             throw wrong("--spss takes a positive number: got " + spansPerSpanSet);
         }
+        meant = TypedQuery.interpreted(query, times.range(), api);
+        meant.notes().forEach(this::note);
+    }
+
+    @Override
+    List<String> advice(JsonNode answer, TempoApi api) {
+        return answer.path("traces").isEmpty() ? TypedQuery.suggestions(meant, api) : List.of();
+    }
+
+    @Override
+    ApiRequest request() {
         return new ApiRequest("api", "search")
-                .with("q", DetailsHint.addedTo(TypedQuery.completed(query)))
-                .with(times.range())
+                .with("q", DetailsHint.addedTo(meant.query()))
+                .with(meant.range())
                 .with("limit", limit)
                 .with("spss", spansPerSpanSet);
     }

@@ -1,16 +1,33 @@
 package io.tempo.app.query;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+
+import io.tempo.app.client.ApiRequest;
+import io.tempo.app.client.TempoApi;
+import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.TimeRange;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** TraceQL as it is typed on a command line. The server reports what is wrong with it. */
 final class TypedQuery {
 
     private TypedQuery() {}
+
+    /**
+     * The query that the server takes a text for.
+     *
+     * @param range in which it finds what the text names
+     * @param notes for the user; none if the text was TraceQL
+     */
+    record Meant(String query, TimeRange range, List<String> notes) {}
 
     /** Adds the braces to bare conditions, such as {@code status = error}; null stays null. */
     static String completed(String text) {
@@ -19,6 +36,55 @@ final class TypedQuery {
         }
         String braced = "{ " + text + " }";
         return parse(braced).isPresent() ? braced : text;
+    }
+
+    /** As {@link #completed}; what is still no query is interpreted by the server. */
+    static Meant interpreted(String text, TimeRange range, TempoApi api) {
+        String completed = completed(text);
+        if (isValid(completed)) {
+            return new Meant(completed, range, List.of());
+        }
+        JsonNode answer = ask(api, "interpret", "text", text, range);
+        String query = answer.path("query").asText(text);
+        List<String> notes = new ArrayList<>();
+        if (!query.equals(text)) {
+            notes.add("query: " + query);
+        }
+        answer.path("notes").forEach(note -> notes.add(note.asText()));
+        if (answer.has("correction")) {
+            notes.add("Did you mean " + answer.get("correction").asText() + "?");
+        }
+        long start = answer.path("traceStart").asLong();
+        return new Meant(query, start > 0 ? new TimeRange(start, start + 1) : range, notes);
+    }
+
+    /** Why a query may have found nothing, and other queries, a line each. */
+    static List<String> suggestions(Meant meant, TempoApi api) {
+        JsonNode answer = ask(api, "suggest", "q", meant.query(), meant.range());
+        List<String> lines = new ArrayList<>();
+        answer.path("notes").forEach(note -> lines.add(note.asText()));
+        answer.path("suggestions").forEach(one -> lines.add(one.path("text").asText()));
+        return lines;
+    }
+
+    private static JsonNode ask(
+            TempoApi api, String route, String parameter, String text, TimeRange range) {
+        try {
+            return api.get(new ApiRequest("api", "query", route).with(parameter, text).with(range))
+                    .json();
+        } catch (CommandFailedException e) {
+            // Tempo has no such route. The search itself reports any other failure.
+            return MissingNode.getInstance();
+        }
+    }
+
+    private static boolean isValid(String text) {
+        try {
+            TraceQl.parseAndValidate(text);
+            return true;
+        } catch (TraceQlException e) {
+            return false;
+        }
     }
 
     /** Whether it is a valid query that computes series. */

@@ -90,6 +90,18 @@ class SearchTest {
     }
 
     @Test
+    void anUnknownKeyOrAnotherSpanIsSuggested(Browser browser, RunningTempo tempo) {
+        browser.open(tempo.address("/ui/"));
+        browser.enter("#query", "http.status_code=503");
+        browser.see(".nothing", "No span of this time has the attribute http.status_code");
+        browser.click(".nothing .correction a", "span.http.response.status_code = 503");
+        browser.see(".matches", "POST /v2/charges");
+        browser.enter("#query", "service=stock http.response.status_code=503");
+        browser.click(".nothing .correction a", "} && {");
+        browser.see(".matches", "POST /v2/charges");
+    }
+
+    @Test
     void ifNothingMatchesItSaysWhichConditionIsOneTooMany(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/"));
         browser.click("#query", "");
