@@ -7,6 +7,7 @@ import io.tempo.backend.redaction.RedactionService;
 import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.worker.BackendWorker;
+import io.tempo.backend.worker.BlockIndexer;
 import io.tempo.backend.worker.BlockRewriter;
 import io.tempo.backend.worker.OthersLoad;
 import io.tempo.core.config.Config;
@@ -56,6 +57,7 @@ final class BackendParts {
                                 shell.config(),
                                 shell.tenants()::compactionPolicy,
                                 store,
+                                shell.indexes(store),
                                 blocks,
                                 recent,
                                 shell.clock(),
@@ -91,6 +93,10 @@ final class BackendParts {
                         shell.config().storage().trace().block(),
                         shell.tenants()::dedicatedColumns,
                         shell.clock(),
+                        shell.metrics()),
+                new BlockIndexer(
+                        shell.indexes(store),
+                        shell.memory().bytes(MemoryShare.INDEXING),
                         shell.metrics()),
                 shell.config().backendWorker().backoff(),
                 shell.config().backendSchedulerClient().grpcClientConfig().backoffConfig(),

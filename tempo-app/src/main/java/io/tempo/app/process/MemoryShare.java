@@ -16,6 +16,8 @@ enum MemoryShare {
     GENERATOR_INPUT,
     /** Columns that scans have decoded, together with the live ones. */
     TABLES,
+    /** An index job. It runs instead of a merge, in the part of the heap for writing blocks. */
+    INDEXING,
     /** Footers of blocks. */
     READER_CACHE,
     /** Bloom filters of blocks. */
@@ -38,6 +40,7 @@ enum MemoryShare {
                         case SERIES -> multitenant ? 1.0 / 5 : 1.0 / 12;
                         case COLUMN_CACHE -> multitenant ? 1.0 / 12 : 1.0 / 8;
                         case TABLES -> 5.0 / 8;
+                        case INDEXING -> 1.0 / 12;
                         case INDEX_CACHE -> 1.0 / 16;
                         case GENERATOR_INPUT, READER_CACHE, BLOOM_CACHE, RESULT_CACHE -> 1.0 / 32;
                     };
@@ -69,6 +72,7 @@ enum MemoryShare {
             case BLOCK_BUILDER, BACKEND_SCHEDULER, BACKEND_WORKER ->
                     switch (this) {
                         case READER_CACHE, BLOOM_CACHE, INDEX_CACHE -> 1.0 / 32;
+                        case INDEXING -> target == Target.BACKEND_WORKER ? 1.0 / 4 : 0;
                         default -> 0;
                     };
         };

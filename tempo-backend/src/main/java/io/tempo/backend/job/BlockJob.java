@@ -5,6 +5,7 @@ import io.tempo.core.model.TenantId;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.List;
 import java.util.UUID;
 
@@ -35,6 +36,12 @@ public record BlockJob(
 
     /** Merges the inputs without some traces. A single input that has none is left unchanged. */
     public record Drop(TraceChoice traces) implements Operation {}
+
+    /** Makes the index of each input. */
+    public record IndexBlocks() implements Operation {}
+
+    /** Merges the indexes of the inputs into a day file. */
+    public record IndexDay(LocalDate day) implements Operation {}
 
     /** Counts traces and writes nothing. */
     public record Count(TraceChoice traces) implements Operation {}

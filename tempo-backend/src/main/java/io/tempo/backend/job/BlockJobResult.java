@@ -1,6 +1,7 @@
 package io.tempo.backend.job;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexEntry;
 
 import java.util.List;
 import java.util.UUID;
@@ -39,6 +40,18 @@ public sealed interface BlockJobResult {
 
         public Oversized {
             inputs = List.copyOf(inputs);
+        }
+    }
+
+    /**
+     * An index job has ended.
+     *
+     * @param files those that it has stored
+     * @param problem why inputs are in none of them; empty if all are, or the job was stopped
+     */
+    record Indexed(List<IndexEntry> files, String problem) implements BlockJobResult {
+        public Indexed {
+            files = List.copyOf(files);
         }
     }
 

@@ -9,7 +9,9 @@ public enum JobKind {
     /** Drops expired traces. */
     RETENTION,
     /** Finds or drops the traces of a redaction. */
-    REDACTION;
+    REDACTION,
+    /** Makes indexes or a day file; changes no block. */
+    INDEX;
 
     /** The name in sentences: {@code compaction}. */
     public String text() {

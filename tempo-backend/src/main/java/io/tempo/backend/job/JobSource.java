@@ -20,6 +20,14 @@ public interface JobSource {
      */
     Optional<BlockJob> next(String worker) throws IOException;
 
+    /**
+     * As {@link #next}, for a job of the kind {@link JobKind#INDEX}. A worker asks when there is no
+     * other job; workers of earlier releases never do.
+     */
+    default Optional<BlockJob> nextIndexJob(String worker) throws IOException {
+        return Optional.empty();
+    }
+
     /** Whether an idle worker should ask now rather than wait; answers without blocking. */
     default boolean hasUrgentWork() {
         return false;

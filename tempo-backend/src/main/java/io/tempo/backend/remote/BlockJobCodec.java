@@ -12,10 +12,12 @@ import io.tempo.backend.job.TraceChoice;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
+import io.tempo.core.index.IndexEntry;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.BlockRewrite;
 import io.tempo.core.tempopb.CompactionDetail;
+import io.tempo.core.tempopb.IndexFiles;
 import io.tempo.core.tempopb.JobDetail;
 import io.tempo.core.tempopb.JobStatus;
 import io.tempo.core.tempopb.JobType;
@@ -25,6 +27,8 @@ import io.tempo.core.tempopb.UpdateJobStatusRequest;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -47,7 +51,8 @@ final class BlockJobCodec {
             ids.addInput(input.blockId().toString());
         }
         switch (job.operation()) {
-            case BlockJob.Merge _ -> {}
+            case BlockJob.Merge _, BlockJob.IndexBlocks _ -> {}
+            case BlockJob.IndexDay(LocalDate day) -> rewrite.setDay(day.toString());
             case BlockJob.Drop(TraceChoice traces) -> encode(traces, rewrite);
             case BlockJob.Count(TraceChoice traces) -> encode(traces, rewrite.setCountOnly(true));
             case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) -> {
@@ -180,10 +185,18 @@ final class BlockJobCodec {
                     new TenantId(job.getDetail().getTenant()),
                     inputs,
                     UUID.fromString(job.getRewrite().getOutput()),
-                    operation(job.getRewrite(), place));
-        } catch (IllegalArgumentException e) {
+                    job.getType() == JobType.JOB_TYPE_INDEX
+                            ? indexOperation(job.getRewrite().getDay())
+                            : operation(job.getRewrite(), place));
+        } catch (IllegalArgumentException | DateTimeParseException e) {
             throw new IOException("job " + job.getJobId() + ": " + e.getMessage(), e);
         }
+    }
+
+    private static BlockJob.Operation indexOperation(String day) {
+        return day.isEmpty()
+                ? new BlockJob.IndexBlocks()
+                : new BlockJob.IndexDay(LocalDate.parse(day));
     }
 
     private static JobType type(JobKind kind) {
@@ -191,6 +204,7 @@ final class BlockJobCodec {
             case COMPACTION -> JobType.JOB_TYPE_COMPACTION;
             case RETENTION -> JobType.JOB_TYPE_RETENTION;
             case REDACTION -> JobType.JOB_TYPE_REDACTION;
+            case INDEX -> JobType.JOB_TYPE_INDEX;
         };
     }
 
@@ -199,6 +213,7 @@ final class BlockJobCodec {
             case JOB_TYPE_COMPACTION -> JobKind.COMPACTION;
             case JOB_TYPE_RETENTION -> JobKind.RETENTION;
             case JOB_TYPE_REDACTION -> JobKind.REDACTION;
+            case JOB_TYPE_INDEX -> JobKind.INDEX;
             case JOB_TYPE_UNSPECIFIED, UNRECOGNIZED ->
                     throw new IllegalArgumentException("expected a kind of job, found " + type);
         };
@@ -235,11 +250,32 @@ final class BlockJobCodec {
                 inputs.forEach(input -> refused.getCompactionBuilder().addInput(input.toString()));
                 yield refused.build();
             }
+            case BlockJobResult.Indexed(List<IndexEntry> files, String problem) ->
+                    update(job, JobStatus.JOB_STATUS_SUCCEEDED)
+                            .setIndexed(encode(files))
+                            .setError(problem)
+                            .build();
             case BlockJobResult.Failed(String reason) ->
                     update(job, JobStatus.JOB_STATUS_FAILED).setError(reason).build();
             case BlockJobResult.Returned _ ->
                     update(job, JobStatus.JOB_STATUS_FAILED).setReturned(true).build();
         };
+    }
+
+    private static IndexFiles encode(List<IndexEntry> files) {
+        IndexFiles.Builder message = IndexFiles.newBuilder();
+        for (IndexEntry file : files) {
+            message.addFilesBuilder()
+                    .setKey(file.key())
+                    .setSize(file.size())
+                    .addAllBlocks(file.blocks().stream().map(UUID::toString).toList());
+        }
+        return message.build();
+    }
+
+    private static IndexEntry decode(IndexFiles.File file) {
+        List<UUID> blocks = file.getBlocksList().stream().map(UUID::fromString).toList();
+        return new IndexEntry(file.getKey(), file.getSize(), blocks);
     }
 
     private static UpdateJobStatusRequest.Builder update(UUID job, JobStatus status) {
@@ -252,6 +288,11 @@ final class BlockJobCodec {
      * @throws IOException or {@link IllegalArgumentException}, if it is malformed
      */
     static BlockJobResult decode(UpdateJobStatusRequest update) throws IOException {
+        if (update.hasIndexed()) {
+            return new BlockJobResult.Indexed(
+                    update.getIndexed().getFilesList().stream().map(BlockJobCodec::decode).toList(),
+                    update.getError());
+        }
         if (update.hasFound()) {
             return new BlockJobResult.Unchanged(update.getFound());
         }

@@ -84,10 +84,20 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
 
     @Override
     public Optional<BlockJob> next(String worker) throws IOException {
+        return next(worker, false);
+    }
+
+    @Override
+    public Optional<BlockJob> nextIndexJob(String worker) throws IOException {
+        return next(worker, true);
+    }
+
+    private Optional<BlockJob> next(String worker, boolean index) throws IOException {
         NextJobRequest request =
                 NextJobRequest.newBuilder()
                         .setWorkerId(worker)
                         .setProtocol(BlockJobCodec.PROTOCOL)
+                        .setIndex(index)
                         .build();
         Optional<NextJobResponse> job =
                 call(

@@ -79,7 +79,10 @@ public final class SchedulerServer {
         answer(
                 worker,
                 () -> {
-                    Optional<BlockJob> job = jobs.next(request.getWorkerId());
+                    Optional<BlockJob> job =
+                            request.getIndex()
+                                    ? jobs.nextIndexJob(request.getWorkerId())
+                                    : jobs.next(request.getWorkerId());
                     return job.map(BlockJobCodec::encode)
                             .orElseThrow(
                                     () ->

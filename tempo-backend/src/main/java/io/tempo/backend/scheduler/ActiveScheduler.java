@@ -5,6 +5,7 @@ import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobKind;
 import io.tempo.backend.job.JobSource;
 import io.tempo.backend.redaction.Redaction;
+import io.tempo.backend.scheduler.index.IndexScheduler;
 import io.tempo.backend.scheduler.redaction.LocalRedactions;
 import io.tempo.backend.scheduler.redaction.OtherProcesses;
 import io.tempo.backend.scheduler.redaction.RedactionQueue;
@@ -63,6 +64,7 @@ final class ActiveScheduler {
     private final FinishedJobs finished;
     private final Committer committer;
     private final MergeQueue merges;
+    private final IndexScheduler indexes;
     private final RedactionQueue redactions;
     private final long since;
     private final Retention retention;
@@ -87,6 +89,16 @@ final class ActiveScheduler {
         this.committer = new Committer(ledger, context, expired);
         this.holds = new RetentionHolds(ledger, context);
         this.merges = new MergeQueue(context, holds);
+        this.indexes =
+                new IndexScheduler(
+                        new IndexScheduler.Parts(
+                                context.indexes(),
+                                context.blocks(),
+                                context.sizes(),
+                                new CompactionOutlook(ledger, context, merges, jobLock),
+                                context.time(),
+                                context.settings().quietAfter(),
+                                SILENCE));
         this.redactions =
                 new RedactionQueue(
                         new RedactionRun.Parts(
@@ -94,6 +106,7 @@ final class ActiveScheduler {
                                 context,
                                 expired,
                                 new BlockDeleter(ledger, context, expired),
+                                indexes,
                                 local,
                                 new OtherProcesses(ledger, context),
                                 refresh,
@@ -144,6 +157,11 @@ final class ActiveScheduler {
             context.metrics().notFound(worker);
             return Optional.empty();
         }
+    }
+
+    /** As {@link JobSource#nextIndexJob}. */
+    Optional<BlockJob> nextIndexJob(String worker) throws IOException {
+        return ready && disk.hasRoomFor(0) ? indexes.next(worker) : Optional.empty();
     }
 
     private Optional<BlockJob> nextRedaction(String worker) throws IOException {
@@ -230,7 +248,7 @@ final class ActiveScheduler {
     /** As {@link JobSource#isWanted}. */
     boolean isWanted(UUID id) {
         if (ledger.state().job(id).isEmpty()) {
-            return false;
+            return indexes.isWanted(id);
         }
         heartbeatNanos.put(id, context.time().nanos());
         return true;
@@ -240,6 +258,9 @@ final class ActiveScheduler {
 
     /** As {@link JobSource#report}. */
     boolean report(UUID id, BlockJobResult result) throws IOException {
+        if (indexes.report(id, result)) {
+            return true;
+        }
         Optional<Commit> commit = Optional.empty();
         synchronized (jobLock) {
             RunningJob job = ledger.state().job(id).orElse(null);
@@ -259,6 +280,7 @@ final class ActiveScheduler {
                 case BlockJobResult.Oversized(List<UUID> inputs, String reason) ->
                         keepApart(job, inputs, reason);
                 case BlockJobResult.Failed(String reason) -> fail(job, job.inputs(), reason);
+                case BlockJobResult.Indexed _ -> fail(job, List.of(), "it is no index job");
                 case BlockJobResult.Returned _ -> giveBack(job);
             }
         }
@@ -462,9 +484,17 @@ final class ActiveScheduler {
         retention.run();
     }
 
+    /** Deletes the index files whose blocks are gone. */
+    void maintainIndexes() throws IOException {
+        indexes.maintain();
+    }
+
     /** The text of the status page. */
     String status() {
-        return SchedulerStatusPage.of(context, ledger.state(), finished, expired, holds);
+        return SchedulerStatusPage.of(context, ledger.state(), finished, expired, holds)
+                + "\nIndexes\n"
+                + indexes.status()
+                + "\n";
     }
 
     private void giveUpLostJobs() throws IOException {

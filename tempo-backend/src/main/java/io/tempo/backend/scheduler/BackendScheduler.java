@@ -222,6 +222,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         if (now.isReady()) {
             now.retain();
         }
+        // Also while paused: Tempo deletes blocks, but not their day files.
+        now.maintainIndexes();
     }
 
     /** Advances redactions; runs often because users wait for them. */
@@ -292,6 +294,12 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     public Optional<BlockJob> next(String worker) throws IOException {
         ActiveScheduler now = active;
         return now == null ? Optional.empty() : now.next(worker);
+    }
+
+    @Override
+    public Optional<BlockJob> nextIndexJob(String worker) throws IOException {
+        ActiveScheduler now = active;
+        return now == null ? Optional.empty() : now.nextIndexJob(worker);
     }
 
     @Override

@@ -213,6 +213,24 @@ final class MergeQueue {
         return new Offer(tenant, merges, live.size());
     }
 
+    /** The blocks of a tenant that would be merged now if all had joined the plan. */
+    List<UUID> mergeable(TenantId tenant, SchedulerState state) {
+        CompactionPolicy policy = context.policy().apply(tenant);
+        if (policy.disabled()) {
+            return List.of();
+        }
+        Set<UUID> excluded = state.excluded(context.time().now());
+        List<BlockMeta> free =
+                context.blocks().blocks(tenant).live().stream()
+                        .filter(b -> !excluded.contains(b.blockId()))
+                        .filter(b -> !keptApart.contains(b.blockId()))
+                        .toList();
+        return select(free, policy, state.retention().since()).stream()
+                .flatMap(List::stream)
+                .map(BlockMeta::blockId)
+                .toList();
+    }
+
     private List<List<BlockMeta>> select(
             List<BlockMeta> blocks, CompactionPolicy policy, Instant retentionSince) {
         MergeLimits limits = context.settings().limits();

@@ -2,6 +2,7 @@ package io.tempo.backend.worker;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
+import io.tempo.backend.job.JobKind;
 import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
@@ -42,9 +43,13 @@ public final class BackendWorker implements AutoCloseable {
 
     private static final int MOST_SECONDS = 15 * 60;
 
+    /** A waiting index job keeps merges and redactions from this worker. */
+    private static final int MOST_INDEX_SECONDS = 10;
+
     private final JobSource jobs;
     private final String name;
     private final BlockRewriter rewriter;
+    private final BlockIndexer indexer;
     private final BackoffConfig pauses;
     private final BackoffConfig retries;
     private final Duration timeToFinish;
@@ -73,6 +78,7 @@ public final class BackendWorker implements AutoCloseable {
             JobSource jobs,
             String name,
             BlockRewriter rewriter,
+            BlockIndexer indexer,
             BackoffConfig pauses,
             BackoffConfig retries,
             Duration timeToFinish,
@@ -80,6 +86,7 @@ public final class BackendWorker implements AutoCloseable {
         this.jobs = jobs;
         this.name = name;
         this.rewriter = rewriter;
+        this.indexer = indexer;
         this.pauses = pauses;
         this.retries = retries;
         this.timeToFinish = timeToFinish;
@@ -148,6 +155,9 @@ public final class BackendWorker implements AutoCloseable {
     private Optional<BlockJob> next() {
         try {
             Optional<BlockJob> job = jobs.next(name);
+            if (job.isEmpty()) {
+                job = jobs.nextIndexJob(name);
+            }
             if (!problem.isEmpty()) {
                 LOG.info("the backend-scheduler is reachable again");
                 problem = "";
@@ -181,10 +191,11 @@ public final class BackendWorker implements AutoCloseable {
             current = job;
         }
         try {
-            boolean urgent = !(job.operation() instanceof BlockJob.Merge);
-            return urgent || letOthersGoFirst(job)
-                    ? rewriter.run(job)
-                    : new BlockJobResult.Returned();
+            boolean indexes = job.kind() == JobKind.INDEX;
+            if ((indexes || job.operation() instanceof BlockJob.Merge) && !letOthersGoFirst(job)) {
+                return new BlockJobResult.Returned();
+            }
+            return indexes ? indexer.run(job, jobs) : rewriter.run(job);
         } finally {
             synchronized (this) {
                 current = null;
@@ -197,6 +208,9 @@ public final class BackendWorker implements AutoCloseable {
     private boolean letOthersGoFirst(BlockJob job) {
         long megabytes = job.inputs().stream().mapToLong(BlockMeta::size).sum() >> 20;
         long most = Math.min(MOST_SECONDS, 1 + megabytes * SECONDS_PER_MEGABYTE);
+        if (job.kind() == JobKind.INDEX) {
+            most = Math.min(most, MOST_INDEX_SECONDS);
+        }
         for (int waited = 0; others.getAsDouble() > BUSY && waited < most; waited++) {
             if (pause(Duration.ofSeconds(1))) {
                 return false;

@@ -111,6 +111,8 @@ public final class BlockRewriter {
                 case BlockJob.Count(TraceChoice traces) -> count(inputs, filter(job, traces));
                 case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
                         search(job, inputs, traces, others);
+                case BlockJob.IndexBlocks _, BlockJob.IndexDay _ ->
+                        throw new IllegalArgumentException("an index job rewrites no block");
             };
         } catch (DamagedInputException e) {
             return failure(e, new BlockJobResult.Damaged(e.block(), e.getMessage()));

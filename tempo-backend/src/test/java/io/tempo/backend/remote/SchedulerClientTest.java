@@ -19,6 +19,7 @@ import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.index.IndexEntry;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.BackendSchedulerGrpc.BackendSchedulerBlockingStub;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -53,6 +55,11 @@ class SchedulerClientTest {
         @Override
         public Optional<BlockJob> next(String worker) {
             return worker.equals("worker-1") ? next : Optional.empty();
+        }
+
+        @Override
+        public Optional<BlockJob> nextIndexJob(String worker) {
+            return next.filter(job -> job.kind() == JobKind.INDEX);
         }
 
         @Override
@@ -107,6 +114,17 @@ class SchedulerClientTest {
             jobs.next = Optional.of(job(operation));
             assertThat(client.next("worker-1")).isEqualTo(jobs.next);
         }
+        assertThat(client.nextIndexJob("worker-1")).isEmpty();
+        for (BlockJob.Operation operation :
+                List.of(new BlockJob.IndexBlocks(), new BlockJob.IndexDay(LocalDate.EPOCH))) {
+            UUID id = UUID.randomUUID();
+            TenantId tenant = new TenantId(meta(1).tenantId());
+            jobs.next =
+                    Optional.of(
+                            new BlockJob(
+                                    id, JobKind.INDEX, tenant, List.of(meta(1)), id, operation));
+            assertThat(client.nextIndexJob("worker-1")).isEqualTo(jobs.next);
+        }
         BlockJob job = jobs.next.orElseThrow();
         assertThat(client.isWanted(job.id())).isTrue();
         assertThat(client.isWanted(UUID.randomUUID())).isFalse();
@@ -117,6 +135,10 @@ class SchedulerClientTest {
                         new BlockJobResult.Unchanged(0),
                         new BlockJobResult.Damaged(UUID.randomUUID(), "torn"),
                         new BlockJobResult.Oversized(List.of(UUID.randomUUID()), "40 MiB"),
+                        new BlockJobResult.Indexed(List.of(), ""),
+                        new BlockJobResult.Indexed(
+                                List.of(new IndexEntry("@index/t/d.idx", 7, List.of(job.id()))),
+                                "torn"),
                         new BlockJobResult.Failed("the disk is full"),
                         new BlockJobResult.Returned());
         for (BlockJobResult result : results) {

@@ -36,7 +36,14 @@ class BackendWorkerTest {
 
     private BackendWorker worker(JobSource jobs, Duration timeToFinish) {
         return new BackendWorker(
-                jobs, "worker", server.rewriter, PAUSES, PAUSES, timeToFinish, this::othersLoad);
+                jobs,
+                "worker",
+                server.rewriter,
+                server.indexer,
+                PAUSES,
+                PAUSES,
+                timeToFinish,
+                this::othersLoad);
     }
 
     /** A worker merges small blocks anyway after a second; here it waits until it is closed. */

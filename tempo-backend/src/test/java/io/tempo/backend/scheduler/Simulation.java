@@ -12,6 +12,7 @@ import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerMetrics;
 import io.tempo.backend.scheduler.state.SchedulerSettings;
 import io.tempo.backend.scheduler.state.Time;
+import io.tempo.backend.worker.BlockIndexer;
 import io.tempo.backend.worker.BlockRewriter;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
@@ -23,6 +24,7 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.NoSuchObjectException;
@@ -111,6 +113,8 @@ final class Simulation {
         final BlockRewriter rewriter =
                 new BlockRewriter(
                         store, config.storage().trace().block(), t -> List.of(), clock, metrics);
+        final IndexStore indexes = new IndexStore(store, 4 << 20);
+        final BlockIndexer indexer = new BlockIndexer(indexes, 16 << 20, metrics);
         final BackendScheduler scheduler;
 
         Server(String name) {
@@ -125,6 +129,7 @@ final class Simulation {
                                     SchedulerSettings.of(config, manyBlocks),
                                     tenant -> policies.getOrDefault(tenant, KEEP),
                                     store,
+                                    indexes,
                                     list,
                                     new BlockSizes(store.objects()),
                                     new Time(clock, () -> passed.toNanos()),
@@ -156,6 +161,18 @@ final class Simulation {
                 scheduler.report(job.get().id(), result); // as a worker does after a while
             }
             return Optional.of(result);
+        }
+
+        /** Does all index jobs that there are; gives them. */
+        List<BlockJob> indexAll() throws IOException {
+            List<BlockJob> jobs = new ArrayList<>();
+            for (Optional<BlockJob> job = scheduler.nextIndexJob(name);
+                    job.isPresent();
+                    job = scheduler.nextIndexJob(name)) {
+                jobs.add(job.get());
+                scheduler.report(job.get().id(), indexer.run(job.get(), scheduler));
+            }
+            return jobs;
         }
 
         /** Does all jobs that there are; gives how many there were. */

@@ -5,6 +5,7 @@ import io.tempo.backend.job.FoundTraces;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.Search;
+import io.tempo.backend.scheduler.index.IndexScheduler;
 import io.tempo.backend.scheduler.redaction.LocalRedactions.Report;
 import io.tempo.backend.scheduler.retention.BlockDeleter;
 import io.tempo.backend.scheduler.retention.ExpiredBlocks;
@@ -42,7 +43,7 @@ import java.util.function.UnaryOperator;
  *   <li>a query is evaluated on all blocks, and the ids of the matching traces are stored;
  *   <li>all live and expired blocks are without the traces;
  *   <li>all processes know the new blocks: the state is {@code deleting};
- *   <li>no file has the traces: the state is {@code done}.
+ *   <li>no block, index or day file has the traces: the state is {@code done}.
  * </ol>
  *
  * <p>The set of clean blocks is not stored: a new lease holder examines all blocks again. {@link
@@ -83,6 +84,7 @@ public final class RedactionRun {
             SchedulerContext context,
             ExpiredBlocks expired,
             BlockDeleter deleter,
+            IndexScheduler indexes,
             LocalRedactions local,
             OtherProcesses others,
             BlockListRefresh refresh,
@@ -314,6 +316,9 @@ public final class RedactionRun {
                 parts.others().await(redaction, Report::purged, "deleted its own copies");
         Optional<String> obstacle =
                 Optional.ofNullable(own.obstacle()).or(() -> elsewhere).or(() -> inStore);
+        if (obstacle.isEmpty() && own.purged()) {
+            obstacle = parts.indexes().erase(tenant, clean);
+        }
         if (obstacle.isEmpty() && own.purged()) {
             change(r -> round.equals(r.rewritten()) ? r.asErased() : r);
         }

@@ -1,6 +1,7 @@
 package io.tempo.backend.scheduler.state;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.ObjectInfo;
@@ -17,7 +18,11 @@ import java.util.stream.Collectors;
 
 /**
  * The bytes that blocks take in the store. A meta gives only the size of the Parquet file; the
- * other files are found by listing, once for each block. Thread-safe.
+ * other files are found by listing, once for each block and once more when it gets an index.
+ * Thread-safe.
+ *
+ * <p>An index counts twice, the second time for its part of a day file. That does not depend on
+ * whether the day file exists, or a size limit would expire and restore blocks by turns.
  */
 public final class BlockSizes {
 
@@ -30,6 +35,9 @@ public final class BlockSizes {
 
     /** Bytes by tenant, and by the prefix of a block's keys. */
     private final Map<String, Map<String, Long>> measured = new ConcurrentHashMap<>();
+
+    /** The prefixes of measured blocks that have got an index since. */
+    private final Set<String> grown = ConcurrentHashMap.newKeySet();
 
     public BlockSizes(ObjectStore objects) {
         this.objects = objects;
@@ -45,7 +53,8 @@ public final class BlockSizes {
         Map<String, Long> known =
                 measured.computeIfAbsent(tenant.value(), _ -> new ConcurrentHashMap<>());
         known.keySet().retainAll(folders);
-        List<String> unknown = folders.stream().filter(f -> !known.containsKey(f)).toList();
+        List<String> unknown =
+                folders.stream().filter(f -> grown.remove(f) || !known.containsKey(f)).toList();
         Concurrently.forEach(
                 unknown.size() > MAX_FOLDER_LISTINGS ? List.of(tenant.value() + "/") : unknown,
                 PARALLEL_LISTINGS,
@@ -56,15 +65,24 @@ public final class BlockSizes {
         Map<String, Long> bytes = new HashMap<>();
         for (ObjectInfo object : objects.list(prefix)) {
             String key = object.key();
-            bytes.merge(key.substring(0, key.lastIndexOf('/') + 1), object.size(), Long::sum);
+            long size = object.size() * (key.endsWith('/' + IndexStore.BLOCK_INDEX) ? 2 : 1);
+            bytes.merge(key.substring(0, key.lastIndexOf('/') + 1), size, Long::sum);
         }
         return bytes;
+    }
+
+    /** Notes that a block has got an index, so that it is measured again. */
+    public void indexed(BlockMeta block) {
+        if (measured.getOrDefault(block.tenantId(), Map.of()).containsKey(folder(block))) {
+            grown.add(folder(block));
+        }
     }
 
     /** Forgets the tenants that no longer exist. */
     public void retain(Collection<TenantId> tenants) {
         measured.keySet()
                 .retainAll(tenants.stream().map(TenantId::value).collect(Collectors.toSet()));
+        grown.removeIf(f -> measured.values().stream().noneMatch(known -> known.containsKey(f)));
     }
 
     /** The bytes of all files of a measured block; of any other, those of its Parquet file. */

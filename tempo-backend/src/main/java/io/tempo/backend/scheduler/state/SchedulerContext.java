@@ -6,6 +6,7 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.StorageConfig;
 import io.tempo.core.config.schema.HostName;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -23,6 +24,7 @@ public record SchedulerContext(
         SchedulerSettings settings,
         Function<TenantId, CompactionPolicy> policy,
         BlockStore store,
+        IndexStore indexes,
         BlockList blocks,
         BlockSizes sizes,
         Time time,
@@ -42,6 +44,7 @@ public record SchedulerContext(
             Config config,
             Function<TenantId, CompactionPolicy> policy,
             BlockStore store,
+            IndexStore indexes,
             BlockList blocks,
             RecentSpans recent,
             Clock clock,
@@ -51,6 +54,7 @@ public record SchedulerContext(
                 SchedulerSettings.of(config),
                 policy,
                 store,
+                indexes,
                 blocks,
                 new BlockSizes(store.objects()),
                 new Time(clock, System::nanoTime),

@@ -11,6 +11,7 @@ import io.tempo.core.model.TenantId;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -143,7 +144,7 @@ public final class SchedulerMetrics {
         gauges.computeIfAbsent(REDACTIONS_WAITING, name -> registry.gauge(name, new AtomicLong()))
                 .set(count(state.openRedactions(), r -> r.waitingFor() != null));
         for (TenantId tenant : tenants) {
-            for (JobKind kind : JobKind.values()) {
+            for (JobKind kind : EnumSet.complementOf(EnumSet.of(JobKind.INDEX))) {
                 pending(tenant, kind, 0);
                 gauge(PREFIX + "jobs_active", tenant, "job_type", kind.label())
                         .set(

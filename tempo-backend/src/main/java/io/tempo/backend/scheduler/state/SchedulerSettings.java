@@ -53,6 +53,8 @@ public record SchedulerSettings(
     /** Queries may be planned with a list of blocks that is this many polls old. */
     private static final int POLLS = 4;
 
+    private static final Duration QUIET = Duration.ofMinutes(2);
+
     private static final int DEFAULT_CONCURRENCY = 10;
 
     /** Far below the limit of the block list, which replaced blocks count towards as well. */
@@ -95,6 +97,12 @@ public record SchedulerSettings(
                 live.completeBlockTimeout().plus(live.blockReclaimGrace()),
                 poll.multipliedBy(POLLS),
                 config.target() == Target.ALL);
+    }
+
+    /** A tenant whose newest block ended this long ago has stopped sending spans. */
+    public Duration quietAfter() {
+        // A separate scheduler learns of blocks only when it polls.
+        return monolithic ? QUIET : QUIET.plus(receivedBlocksInterval.multipliedBy(2));
     }
 
     /** How long the live-stores of other processes keep spans after these are in blocks. */

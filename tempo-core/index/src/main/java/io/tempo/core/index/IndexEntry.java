@@ -1,5 +1,7 @@
 package io.tempo.core.index;
 
+import io.tempo.core.model.TenantId;
+
 import java.time.LocalDate;
 import java.time.format.DateTimeParseException;
 import java.util.List;
@@ -22,6 +24,12 @@ public record IndexEntry(String key, long size, List<UUID> blocks) {
     /** Whether it is a day file, and not the index in a block's folder. */
     public boolean isDayFile() {
         return key.startsWith(IndexStore.FOLDER);
+    }
+
+    /** The tenant whose blocks it describes. */
+    public TenantId tenant() {
+        String path = isDayFile() ? key.substring(IndexStore.FOLDER.length()) : key;
+        return new TenantId(path.substring(0, Math.max(0, path.indexOf('/'))));
     }
 
     /** The UTC day in the name of a day file. */

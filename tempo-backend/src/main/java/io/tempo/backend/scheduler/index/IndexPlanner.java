@@ -1,0 +1,228 @@
+package io.tempo.backend.scheduler.index;
+
+import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.JobKind;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexCatalog;
+import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.TenantBlocks;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * Chooses the next index job of one tenant, the newest data first. Not thread-safe.
+ *
+ * <p>A span is merged several times in its first hour, so a block is indexed only when its window
+ * has closed or the tenant has gone quiet. While a day's blocks still change, they get day files in
+ * instalments. One file replaces these when the day closes, and again once its blocks are final.
+ */
+final class IndexPlanner {
+
+    /** Blocks of a window still arrive this long after its end. */
+    private static final Duration LATE = Duration.ofMinutes(5);
+
+    /** After this time, compaction has merged what is left of a window regardless of level. */
+    private static final Duration FINAL = Duration.ofHours(26);
+
+    /** A day file goes with the first of its blocks, so it omits those that expire next. */
+    private static final Duration EXPIRING = Duration.ofHours(6);
+
+    private static final int JOB_BLOCKS = 16;
+    private static final long JOB_BYTES = 128 << 20;
+
+    /** The message with a job has the meta of each block. */
+    private static final int DAY_FILE_BLOCKS = 500;
+
+    private static final int FIRST_INSTALMENT = 4;
+
+    private final TenantId tenant;
+    private final Compaction compaction;
+    private final Duration quiet;
+
+    /** A hash of the blocks from which each day was last put into one file. */
+    private final Map<LocalDate, Integer> consolidated = new HashMap<>();
+
+    /**
+     * What a choice is based on.
+     *
+     * @param worthwhile the live blocks that should have an index
+     * @param running blocks in index jobs
+     * @param failed blocks whose last job failed not long ago
+     */
+    record State(
+            TenantBlocks blocks,
+            List<BlockMeta> worthwhile,
+            IndexCatalog catalog,
+            Set<UUID> running,
+            Set<UUID> failed,
+            Instant now) {}
+
+    /**
+     * A planner that has planned nothing yet.
+     *
+     * @param quiet a tenant whose last block ended this long ago is not sending spans
+     */
+    IndexPlanner(TenantId tenant, Compaction compaction, Duration quiet) {
+        this.tenant = tenant;
+        this.compaction = compaction;
+        this.quiet = quiet;
+    }
+
+    Optional<BlockJob> next(State state) {
+        Map<LocalDate, List<BlockMeta>> days = new TreeMap<>(Comparator.reverseOrder());
+        state.worthwhile.stream()
+                .filter(block -> !state.failed.contains(block.blockId()))
+                .sorted(Comparator.comparing(BlockMeta::endTime).thenComparing(BlockMeta::blockId))
+                .forEach(
+                        b ->
+                                days.computeIfAbsent(IndexStore.dayOf(b), _ -> new ArrayList<>())
+                                        .add(b));
+        consolidated.keySet().retainAll(days.keySet());
+        Choice choice = new Choice(state);
+        for (Map.Entry<LocalDate, List<BlockMeta>> day : days.entrySet()) {
+            Optional<BlockJob> job =
+                    choice.blockJob(day.getValue())
+                            .or(() -> choice.dayJob(day.getKey(), day.getValue()));
+            if (job.isPresent()) {
+                return job;
+            }
+        }
+        return Optional.empty();
+    }
+
+    private final class Choice {
+        private final State state;
+        private final IndexCatalog catalog;
+        private final Duration window = compaction.window(tenant);
+        private final boolean isQuiet;
+        private final Instant expiringBefore;
+
+        /** Windows with blocks that are about to change. One merge there may lead to the next. */
+        private Set<Long> changing;
+
+        Choice(State state) {
+            this.state = state;
+            this.catalog = state.catalog;
+            TenantBlocks blocks = state.blocks;
+            List<Instant> ends = blocks.live().stream().map(BlockMeta::endTime).sorted().toList();
+            this.isQuiet = ends.getLast().plus(quiet).isBefore(state.now);
+            boolean expiring =
+                    blocks.compacted().stream()
+                            .anyMatch(
+                                    block ->
+                                            !blocks.isReplaced(block.meta().blockId())
+                                                    && !block.meta()
+                                                            .endTime()
+                                                            .isAfter(ends.getFirst()));
+            this.expiringBefore = expiring ? ends.getFirst().plus(EXPIRING) : Instant.MIN;
+        }
+
+        private boolean isFree(BlockMeta block) {
+            if (changing == null) {
+                Set<UUID> blocks = compaction.changing(tenant);
+                changing =
+                        state.blocks.live().stream()
+                                .filter(live -> blocks.contains(live.blockId()))
+                                .map(live -> windowOf(live.endTime()))
+                                .collect(Collectors.toSet());
+            }
+            return !state.running.contains(block.blockId())
+                    && !changing.contains(windowOf(block.endTime()));
+        }
+
+        private boolean isIndexed(BlockMeta block) {
+            return catalog.hasBlockIndex(block.blockId());
+        }
+
+        private long windowOf(Instant time) {
+            return Math.floorDiv(time.getEpochSecond(), Math.max(1, window.toSeconds()));
+        }
+
+        private boolean isSettled(BlockMeta block) {
+            return isQuiet
+                    || window.toSeconds() == 0
+                    || windowOf(block.endTime()) < windowOf(state.now.minus(LATE));
+        }
+
+        Optional<BlockJob> blockJob(List<BlockMeta> ofDay) {
+            List<BlockMeta> inputs = new ArrayList<>();
+            long bytes = 0;
+            for (BlockMeta block : ofDay.reversed()) {
+                if (inputs.size() < JOB_BLOCKS
+                        && bytes < JOB_BYTES
+                        && !isIndexed(block)
+                        && isSettled(block)
+                        && isFree(block)) {
+                    inputs.add(block);
+                    bytes += block.size();
+                }
+            }
+            return inputs.isEmpty() ? Optional.empty() : job(inputs, new BlockJob.IndexBlocks());
+        }
+
+        Optional<BlockJob> dayJob(LocalDate day, List<BlockMeta> ofDay) {
+            List<BlockMeta> members =
+                    ofDay.stream()
+                            .filter(b -> isIndexed(b) && !b.endTime().isBefore(expiringBefore))
+                            .toList();
+            List<BlockMeta> uncovered = members.stream().filter(b -> !isInDayFile(b)).toList();
+            long files =
+                    catalog.dayFiles().stream()
+                            .filter(file -> file.day().equals(Optional.of(day)))
+                            .count();
+            if (members.size() < 2 || (uncovered.isEmpty() && files == 1)) {
+                return Optional.empty();
+            }
+            BlockJob.Operation operation = new BlockJob.IndexDay(day);
+            Instant end = day.plusDays(1).atStartOfDay(ZoneOffset.UTC).toInstant();
+            if (end.isBefore(state.now)) {
+                if (!ofDay.stream().allMatch(block -> isIndexed(block) && isFree(block))) {
+                    return Optional.empty();
+                }
+                int hash = members.stream().map(BlockMeta::blockId).toList().hashCode();
+                Integer before = consolidated.get(day);
+                if (before == null || files == 0 || (before != hash && isFinal(ofDay, end))) {
+                    consolidated.put(day, hash);
+                    return job(members, operation);
+                }
+            }
+            List<BlockMeta> instalment = uncovered.stream().filter(this::isFree).toList();
+            // Growing, so that a busy day has few files.
+            return instalment.size() >= FIRST_INSTALMENT + 2 * files
+                    ? job(instalment, operation)
+                    : Optional.empty();
+        }
+
+        private boolean isInDayFile(BlockMeta block) {
+            return catalog.fileOf(block.blockId()).filter(IndexEntry::isDayFile).isPresent();
+        }
+
+        private boolean isFinal(List<BlockMeta> ofDay, Instant end) {
+            return window.toSeconds() == 0
+                    || end.plus(FINAL).isBefore(state.now)
+                    || ofDay.stream().map(b -> windowOf(b.endTime())).distinct().count()
+                            == ofDay.size();
+        }
+    }
+
+    private Optional<BlockJob> job(List<BlockMeta> inputs, BlockJob.Operation operation) {
+        UUID id = UUID.randomUUID();
+        List<BlockMeta> limited = inputs.subList(0, Math.min(inputs.size(), DAY_FILE_BLOCKS));
+        return Optional.of(new BlockJob(id, JobKind.INDEX, tenant, limited, id, operation));
+    }
+}

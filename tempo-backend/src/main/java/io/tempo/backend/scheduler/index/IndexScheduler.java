@@ -1,0 +1,238 @@
+package io.tempo.backend.scheduler.index;
+
+import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.BlockJobResult;
+import io.tempo.backend.scheduler.state.BlockSizes;
+import io.tempo.backend.scheduler.state.Time;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.TenantBlocks;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The index jobs and files of all tenants, while this process holds the lease. Thread-safe. */
+public final class IndexScheduler {
+
+    private static final Logger LOG = LoggerFactory.getLogger(IndexScheduler.class);
+
+    /** With more tenants, small blocks get no index: it would cost more than scans of them. */
+    private static final int MANY_TENANTS = 100;
+
+    private static final long SMALL_BYTES = 256 << 10;
+
+    /** How often all tenants are checked for work while workers ask for it. */
+    private static final Duration ROUND = Duration.ofSeconds(5);
+
+    /** No call spends longer on listing tenants' files; the next one continues. */
+    private static final Duration LONGEST_CALL = Duration.ofSeconds(10);
+
+    private static final Duration SEARCH_INTERVAL = Duration.ofHours(12);
+
+    private final Parts parts;
+    private final Map<TenantId, TenantIndexing> tenants = new ConcurrentHashMap<>();
+    private final Map<UUID, Running> jobs = new ConcurrentHashMap<>();
+
+    /** Tenants that may need a job, in turn. Guards itself and {@link #roundDue}. */
+    private final SequencedSet<TenantId> waiting = new LinkedHashSet<>();
+
+    private Instant roundDue = Instant.MIN;
+
+    /** When to look for files of tenants that have no blocks; for the thread that maintains. */
+    private Instant searchDue = Instant.MIN;
+
+    /**
+     * What the scheduler works with.
+     *
+     * @param quiet a tenant whose last block ended this long ago is not sending spans
+     * @param silence a job without a heartbeat for this long is given up
+     */
+    public record Parts(
+            IndexStore store,
+            BlockList blocks,
+            BlockSizes sizes,
+            Compaction compaction,
+            Time time,
+            Duration quiet,
+            Duration silence) {}
+
+    private record Running(BlockJob job, String worker, long heardNanos) {}
+
+    /** A scheduler that knows no files yet. */
+    public IndexScheduler(Parts parts) {
+        this.parts = parts;
+    }
+
+    private TenantIndexing of(TenantId tenant) {
+        return tenants.computeIfAbsent(tenant, _ -> new TenantIndexing(tenant, parts));
+    }
+
+    static List<BlockMeta> worthwhile(TenantBlocks blocks, long leastBytes) {
+        return blocks.live().stream()
+                .filter(block -> block.version() != null && block.size() >= leastBytes)
+                .toList();
+    }
+
+    /** Assigns a job; empty if there is none for now. */
+    public Optional<BlockJob> next(String worker) {
+        long began = parts.time().nanos();
+        Set<TenantId> all = parts.blocks().tenants();
+        long leastBytes = all.size() > MANY_TENANTS ? SMALL_BYTES : 0;
+        beginRoundIfDue(all);
+        while (!parts.time().hasPassed(LONGEST_CALL, began)) {
+            TenantId tenant = takeWaiting();
+            if (tenant == null) {
+                break;
+            }
+            if (worthwhile(parts.blocks().blocks(tenant), leastBytes).isEmpty()) {
+                continue;
+            }
+            try {
+                Optional<BlockJob> job = of(tenant).next(leastBytes);
+                if (job.isPresent()) {
+                    jobs.put(job.get().id(), new Running(job.get(), worker, parts.time().nanos()));
+                    addWaiting(tenant);
+                    return job;
+                }
+            } catch (IOException e) {
+                // The periodic update fails in the same way, and warns.
+                LOG.debug("cannot list the index files of tenant {}", tenant, e);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void beginRoundIfDue(Set<TenantId> all) {
+        synchronized (waiting) {
+            if (!parts.time().monotonic().isBefore(roundDue)) {
+                roundDue = parts.time().monotonic().plus(ROUND);
+                waiting.addAll(all);
+            }
+        }
+    }
+
+    private TenantId takeWaiting() {
+        synchronized (waiting) {
+            return waiting.isEmpty() ? null : waiting.removeFirst();
+        }
+    }
+
+    private void addWaiting(TenantId tenant) {
+        synchronized (waiting) {
+            waiting.add(tenant);
+        }
+    }
+
+    /** Whether a job is a running index job. The call is also its heartbeat. */
+    public boolean isWanted(UUID job) {
+        long now = parts.time().nanos();
+        return jobs.computeIfPresent(job, (_, r) -> new Running(r.job, r.worker, now)) != null;
+    }
+
+    /**
+     * Takes the result of a job.
+     *
+     * @return false if that is no running index job
+     */
+    public boolean report(UUID job, BlockJobResult result) {
+        Running running = jobs.remove(job);
+        if (running != null) {
+            TenantId tenant = running.job.tenant();
+            attempt(tenant, () -> of(tenant).end(running.job, result));
+            addWaiting(tenant);
+        } else if (result instanceof BlockJobResult.Indexed(List<IndexEntry> files, String _)) {
+            // A redaction may have finished without waiting for this job.
+            for (IndexEntry file : files) {
+                TenantId tenant = file.tenant();
+                attempt(tenant, () -> of(tenant).discard(file));
+            }
+        }
+        return running != null;
+    }
+
+    private interface Update {
+        void run() throws IOException;
+    }
+
+    private static void attempt(TenantId tenant, Update update) {
+        try {
+            update.run();
+        } catch (IOException e) {
+            LOG.warn(
+                    "updating the index files of tenant {} failed, will retry: {}",
+                    tenant,
+                    e.getMessage());
+        }
+    }
+
+    /**
+     * Gives up the jobs of dead workers, and deletes the files whose blocks are gone. For one
+     * thread, and only with an up-to-date block list.
+     *
+     * @throws IOException if the tenants with index files cannot be listed
+     */
+    public void maintain() throws IOException {
+        long began = parts.time().nanos();
+        for (Running running : jobs.values()) {
+            if (parts.time().hasPassed(parts.silence(), running.heardNanos)) {
+                String reason = "worker " + running.worker + " stopped sending heartbeats";
+                report(running.job.id(), new BlockJobResult.Failed(reason));
+            }
+        }
+        if (!parts.time().monotonic().isBefore(searchDue)) {
+            parts.store().tenants().forEach(this::of);
+            searchDue = parts.time().monotonic().plus(SEARCH_INTERVAL);
+        }
+        tenants.forEach(
+                (tenant, indexing) -> {
+                    boolean maySurvey = !parts.time().hasPassed(LONGEST_CALL, began);
+                    attempt(tenant, () -> indexing.update(maySurvey));
+                });
+        tenants.values().removeIf(TenantIndexing::isGone);
+    }
+
+    /**
+     * Deletes every file of a tenant that was made from other blocks than these, by a new listing.
+     *
+     * @param clean blocks that are known to be without the traces of a redaction
+     * @return why such a file may still exist or appear; empty if none does
+     */
+    public Optional<String> erase(TenantId tenant, Set<UUID> clean) {
+        try {
+            return of(tenant).erase(clean);
+        } catch (IOException e) {
+            return Optional.of("deleting index files failed: " + e.getMessage());
+        }
+    }
+
+    /** A line for the status page. */
+    public String status() {
+        List<IndexEntry> files =
+                tenants.values().stream()
+                        .flatMap(tenant -> tenant.catalog().stream())
+                        .flatMap(catalog -> catalog.entries().stream())
+                        .toList();
+        long dayFiles = files.stream().filter(IndexEntry::isDayFile).count();
+        return "%,d indexes of blocks and %,d day files, %,d bytes; running jobs: %d"
+                .formatted(
+                        files.size() - dayFiles,
+                        dayFiles,
+                        files.stream().mapToLong(IndexEntry::size).sum(),
+                        jobs.size());
+    }
+}

@@ -1,0 +1,168 @@
+package io.tempo.backend.scheduler.index;
+
+import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.BlockJobResult;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexCatalog;
+import io.tempo.core.index.IndexEntry;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.retry.Backoff;
+import io.tempo.core.storage.blocks.KnownBlocks;
+import io.tempo.core.storage.blocks.TenantBlocks;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * The index jobs and files of one tenant. Thread-safe; its lock is held while the store is used.
+ */
+final class TenantIndexing {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TenantIndexing.class);
+
+    private final TenantId tenant;
+    private final IndexScheduler.Parts parts;
+    private final TenantFiles files;
+    private final IndexPlanner planner;
+
+    /** The blocks of running jobs; none is in two. */
+    private final Set<UUID> running = new HashSet<>();
+
+    private final Map<UUID, Backoff> failures = new HashMap<>();
+
+    TenantIndexing(TenantId tenant, IndexScheduler.Parts parts) {
+        this.tenant = tenant;
+        this.parts = parts;
+        this.files = new TenantFiles(tenant, parts.store());
+        this.planner = new IndexPlanner(tenant, parts.compaction(), parts.quiet());
+    }
+
+    /** Empty until the files were listed; does not wait for the lock. */
+    Optional<IndexCatalog> catalog() {
+        return files.catalog();
+    }
+
+    /** Begins a job, if one is needed, for blocks of at least some size. */
+    synchronized Optional<BlockJob> next(long leastBytes) throws IOException {
+        if (files.isSurveyDue(monotonic())) {
+            update(true);
+        }
+        TenantBlocks blocks = parts.blocks().blocks(tenant);
+        List<BlockMeta> worthwhile = IndexScheduler.worthwhile(blocks, leastBytes);
+        if (worthwhile.isEmpty()) {
+            return Optional.empty();
+        }
+        Set<UUID> failed = new HashSet<>(failures.keySet());
+        failed.removeIf(block -> failures.get(block).isDue(monotonic()));
+        Optional<BlockJob> job =
+                planner.next(
+                        new IndexPlanner.State(
+                                blocks,
+                                worthwhile,
+                                files.catalog().orElseThrow(),
+                                running,
+                                failed,
+                                parts.time().now()));
+        job.ifPresent(begun -> running.addAll(ids(begun.inputs())));
+        return job;
+    }
+
+    private static Set<UUID> ids(List<BlockMeta> blocks) {
+        return blocks.stream().map(BlockMeta::blockId).collect(Collectors.toSet());
+    }
+
+    /** Ends a job, and publishes its files. */
+    synchronized void end(BlockJob job, BlockJobResult result) throws IOException {
+        Set<UUID> left = ids(job.inputs());
+        running.removeAll(left);
+        String reason = result instanceof BlockJobResult.Failed(String text) ? text : "";
+        if (result instanceof BlockJobResult.Indexed(List<IndexEntry> made, String problem)) {
+            files.add(made);
+            if (job.operation() instanceof BlockJob.IndexBlocks) {
+                job.inputs().forEach(parts.sizes()::indexed);
+            }
+            made.forEach(file -> file.blocks().forEach(left::remove));
+            reason = problem;
+        }
+        // The job may have left files unreported, or have found some missing or damaged.
+        if (!left.isEmpty()
+                || !parts.blocks().blocks(tenant).ids().containsAll(ids(job.inputs()))) {
+            files.doubt();
+        }
+        if (!left.isEmpty() && !reason.isEmpty()) {
+            Duration wait = Duration.ZERO;
+            for (UUID block : left) {
+                wait = failures.computeIfAbsent(block, _ -> newBackoff()).failed(monotonic());
+            }
+            LOG.warn(
+                    "indexing {} blocks of tenant {} failed, will retry in {} minutes; queries"
+                            + " still read them: {}",
+                    left.size(),
+                    tenant,
+                    wait.toMinutes(),
+                    reason);
+        }
+        update(true);
+    }
+
+    private static Backoff newBackoff() {
+        return new Backoff(Duration.ofMinutes(2), Duration.ofDays(1));
+    }
+
+    /** Deletes a file of a job that was given up; the index of an existing block may stay. */
+    synchronized void discard(IndexEntry file) throws IOException {
+        if (file.isDayFile()) {
+            parts.store().delete(file);
+        }
+        files.doubt();
+        update(true);
+    }
+
+    /**
+     * Deletes the files whose blocks are gone.
+     *
+     * @param maySurvey whether there is time to list the files, if that is due
+     */
+    synchronized void update(boolean maySurvey) throws IOException {
+        KnownBlocks known = parts.blocks().known(tenant);
+        if (maySurvey && files.isSurveyDue(monotonic())) {
+            files.survey(known, monotonic());
+        }
+        if (files.catalog().isPresent()) {
+            files.update(known, !parts.compaction().dropsTraces(tenant), monotonic());
+            failures.keySet().retainAll(known.blocks().ids());
+        }
+    }
+
+    /** As {@link IndexScheduler#erase}. */
+    synchronized Optional<String> erase(Set<UUID> clean) throws IOException {
+        if (!clean.containsAll(running)) {
+            return Optional.of("a worker is still indexing a block that had the traces");
+        }
+        files.survey(parts.blocks().known(tenant), monotonic());
+        files.delete(file -> file.blocks().isEmpty() || !clean.containsAll(file.blocks()));
+        files.publish();
+        return Optional.empty();
+    }
+
+    /** Whether the tenant has no blocks, files or jobs. */
+    synchronized boolean isGone() {
+        return running.isEmpty() && files.isEmpty() && parts.blocks().blocks(tenant).isEmpty();
+    }
+
+    private Instant monotonic() {
+        return parts.time().monotonic();
+    }
+}

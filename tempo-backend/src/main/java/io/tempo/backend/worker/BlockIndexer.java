@@ -1,0 +1,121 @@
+package io.tempo.backend.worker;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.BlockJobResult;
+import io.tempo.backend.job.JobSource;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.IndexStore;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
+
+/** Runs index jobs, one at a time. */
+public final class BlockIndexer {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BlockIndexer.class);
+
+    private final IndexStore store;
+    private final long memoryBytes;
+    private final Counter blockIndexes;
+    private final Counter dayFiles;
+    private final Counter errors;
+
+    /**
+     * Creates an indexer.
+     *
+     * @param memoryBytes heap that a job may take, beside the columns of one row group
+     */
+    public BlockIndexer(IndexStore store, long memoryBytes, MeterRegistry registry) {
+        this.store = store;
+        this.memoryBytes = memoryBytes;
+        String written = "tempo_backend_worker_index_files_written_total";
+        this.blockIndexes = registry.counter(written, "type", "block");
+        this.dayFiles = registry.counter(written, "type", "day");
+        this.errors = registry.counter("tempo_backend_worker_index_errors_total");
+    }
+
+    /**
+     * Runs a job. A block that fails does not hold up the others. The job ends early, with the
+     * files made so far, if the thread is interrupted or the scheduler no longer wants it.
+     */
+    public BlockJobResult run(BlockJob job, JobSource scheduler) {
+        BooleanSupplier cancelled = new Cancellation(job.id(), scheduler);
+        List<List<BlockMeta>> files =
+                job.operation() instanceof BlockJob.IndexDay
+                        ? List.of(job.inputs())
+                        : job.inputs().stream().map(List::of).toList();
+        List<IndexEntry> made = new ArrayList<>();
+        String problem = "";
+        for (List<BlockMeta> blocks : files) {
+            try {
+                IndexEntry file = write(job, blocks, cancelled);
+                made.add(file);
+                (file.isDayFile() ? dayFiles : blockIndexes).increment();
+                if (file.blocks().size() < blocks.size()) {
+                    problem = "their indexes are missing, damaged, or too large for one day file";
+                }
+            } catch (CancellationException e) {
+                return new BlockJobResult.Indexed(made, "");
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
+                if (cancelled.getAsBoolean()) {
+                    return new BlockJobResult.Indexed(made, "");
+                }
+                errors.increment();
+                problem = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();
+                LOG.debug("index job {} of tenant {} failed", job.id(), job.tenant(), e);
+            }
+        }
+        return new BlockJobResult.Indexed(made, problem);
+    }
+
+    private IndexEntry write(BlockJob job, List<BlockMeta> blocks, BooleanSupplier cancelled)
+            throws IOException {
+        return job.operation() instanceof BlockJob.IndexDay day
+                ? store.writeDayFile(job.tenant(), day.day(), blocks, memoryBytes, cancelled)
+                : store.writeBlockIndex(blocks.getFirst(), memoryBytes, cancelled);
+    }
+
+    /**
+     * Lets a job go on only while the scheduler has just confirmed it. A redaction waits for the
+     * jobs that its scheduler knows; no other job may store a file behind its back.
+     */
+    private static final class Cancellation implements BooleanSupplier {
+        private static final long CONFIRMED_NANOS = Duration.ofSeconds(1).toNanos();
+
+        private final UUID job;
+        private final JobSource scheduler;
+        private long confirmedAt = System.nanoTime() - CONFIRMED_NANOS;
+        private boolean cancelled;
+
+        Cancellation(UUID job, JobSource scheduler) {
+            this.job = job;
+            this.scheduler = scheduler;
+        }
+
+        @Override
+        public boolean getAsBoolean() {
+            long now = System.nanoTime();
+            cancelled |= Thread.currentThread().isInterrupted();
+            if (!cancelled && now - confirmedAt >= CONFIRMED_NANOS) {
+                confirmedAt = now;
+                try {
+                    cancelled = !scheduler.isWanted(job);
+                } catch (IOException e) {
+                    cancelled = true;
+                }
+            }
+            return cancelled;
+        }
+    }
+}
