@@ -1,14 +1,19 @@
 package io.tempo.app.peers;
 
+import io.tempo.backend.redaction.Instances;
 import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.core.config.PeersConfig;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.peers.Member;
 import io.tempo.core.peers.Peer;
+import io.tempo.core.peers.Roster;
 import io.tempo.livestore.LiveStore;
 import io.tempo.livestore.PeerLiveStore;
 
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -76,5 +81,28 @@ public final class PeerSpans implements RecentSpans {
         store.purgeLeftovers();
         logPurges.remove(storedAt);
         return Optional.empty();
+    }
+
+    @Override
+    public Optional<Instances> instances() {
+        Roster roster = peer.roster();
+        Optional<Member> self = peer.self();
+        List<Instances.Instance> others =
+                roster.members().stream()
+                        .filter(member -> !member.isOld() && !self.equals(Optional.of(member)))
+                        .map(PeerSpans::instance)
+                        .toList();
+        return Optional.of(
+                new Instances(self.map(PeerSpans::instance), others, roster.doubt().isEmpty()));
+    }
+
+    private static Instances.Instance instance(Member member) {
+        return new Instances.Instance(
+                member.name(), member.id(), member.log() == PeersConfig.Log.LOCAL);
+    }
+
+    @Override
+    public boolean awaitsTakeover() {
+        return !peer.areAllRunning();
     }
 }

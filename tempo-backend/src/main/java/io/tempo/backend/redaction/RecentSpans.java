@@ -49,4 +49,14 @@ public interface RecentSpans {
     default Optional<String> purge(TenantId tenant, Instant storedAt) throws IOException {
         return Optional.empty();
     }
+
+    /** The instances that each have recent spans; empty without {@code peers.enabled}. */
+    default Optional<Instances> instances() {
+        return Optional.empty();
+    }
+
+    /** Whether the takeover of an instance may yet publish blocks that have no meta now. */
+    default boolean awaitsTakeover() {
+        return false;
+    }
 }

@@ -211,6 +211,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         now.maintain();
         if (context.settings().monolithic()) {
             local.register(state, now.ledger().document());
+            local.dropObsolete(state, now.ledger().document());
         }
         if (isTempoAtWork(now)) {
             now.setReady(false);

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.linecorp.armeria.server.Server;
 
 import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.redaction.Instances;
+import io.tempo.backend.redaction.Instances.Instance;
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.State;
@@ -23,6 +25,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -440,6 +443,99 @@ class RedactionTest {
 
         assertThat(now(first, redaction).state()).isEqualTo(State.DONE);
         assertThat(now(first, redaction).warning()).contains("crashed").doesNotContain("stopped");
+    }
+
+    /** The recent data of one of some instances, all of which is in stored blocks. */
+    private record Member(Instance self, List<Instance> members) implements RecentSpans {
+        @Override
+        public String mark(TenantId tenant) {
+            return "";
+        }
+
+        @Override
+        public boolean areStored(TenantId tenant, String mark) {
+            return true;
+        }
+
+        @Override
+        public Optional<Instances> instances() {
+            List<Instance> others = members.stream().filter(m -> !m.equals(self)).toList();
+            return Optional.of(new Instances(Optional.of(self), others, true));
+        }
+
+        @Override
+        public boolean awaitsTakeover() {
+            return members.stream().anyMatch(member -> member.name().equals("dead"));
+        }
+    }
+
+    /** Starts an instance; all have the same host name and path. */
+    private Simulation.Server join(List<Instance> members, String name, boolean hasLocalLog)
+            throws IOException {
+        members.add(new Instance(name, UUID.randomUUID(), hasLocalLog));
+        Simulation.Server server =
+                simulation.new Server("localhost", new Member(members.getLast(), members));
+        server.poller.poll();
+        server.turn();
+        return server;
+    }
+
+    @Test
+    void itWaitsForAnInstanceWithTheSameHostName() throws IOException {
+        simulation.block(1, 11);
+        List<Instance> members = new ArrayList<>();
+        Simulation.Server first = join(members, "first", false);
+        Simulation.Server second = join(members, "second", false);
+
+        Redaction redaction = submit(first, ids(2), false);
+        run(first);
+        assertThat(now(first, redaction).waitingFor()).contains("second");
+
+        for (int i = 0; i < 3; i++) {
+            second.turn();
+            run(first);
+        }
+        assertThat(now(first, redaction).state()).isEqualTo(State.DELETING);
+    }
+
+    @Test
+    void itWaitsForNoFormerInstanceAndNamesOnlyThoseWithSpansOnTheirDisks() throws IOException {
+        simulation.block(1, 11);
+        List<Instance> members = new ArrayList<>();
+        Simulation.Server first = join(members, "first", true);
+        join(members, "taken-over", false);
+        join(members, "removed", true);
+        join(members, "first", true);
+        members.subList(1, members.size()).clear();
+
+        Redaction redaction = submit(first, ids(2), false);
+        run(first);
+
+        assertThat(now(first, redaction).state()).isEqualTo(State.DELETING);
+        assertThat(now(first, redaction).warning())
+                .contains("removed")
+                .doesNotContain("taken-over", "first");
+        assertThat(simulation.objects.get(BackendScheduler.STATE))
+                .asString(StandardCharsets.UTF_8)
+                .doesNotContain("taken-over");
+    }
+
+    @Test
+    void aBlockWithoutAMetaStaysWhileALogAwaitsItsTakeover() throws IOException {
+        UUID committed = simulation.block(11).blockId();
+        simulation.objects.delete(BlockStore.key(TENANT, committed, BlockStore.META));
+        simulation.block(1);
+        List<Instance> members = new ArrayList<>();
+        Simulation.Server server = join(members, "first", false);
+        members.add(new Instance("dead", UUID.randomUUID(), false));
+        simulation.pass(Duration.ofDays(2));
+
+        runForHours(server);
+        assertThat(server.store.has(TENANT, committed, BlockStore.DATA)).isTrue();
+
+        members.removeLast();
+        runForHours(server);
+        assertThat(server.store.has(TENANT, committed, BlockStore.DATA)).isFalse();
     }
 
     @Test

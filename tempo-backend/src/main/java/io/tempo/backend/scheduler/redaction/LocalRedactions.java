@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
@@ -105,18 +106,48 @@ public final class LocalRedactions {
 
     /** Adds this process to the shared state, if it is not there. */
     public void register(Redactions.State state, JsonNode document) throws IOException {
-        if (!document.path(KEY).has(context.process())) {
-            state.change(stored -> stored.withObjectProperty(KEY).putObject(context.process()));
+        ProcessNames names = ProcessNames.of(context);
+        Optional<String> own = names.own();
+        if (own.isPresent() && !document.path(KEY).has(own.get())) {
+            state.change(
+                    stored -> {
+                        // A single process that had this disk before is covered by this one.
+                        stored.withObjectProperty(KEY).remove(names.disk());
+                        stored.withObjectProperty(KEY).putObject(own.get());
+                    });
+        }
+    }
+
+    /** Removes the entries of instances whose spans others have taken over; for the holder. */
+    public void dropObsolete(Redactions.State state, JsonNode document) throws IOException {
+        ProcessNames names = ProcessNames.of(context);
+        List<String> obsolete =
+                document.path(KEY)
+                        .propertyStream()
+                        .map(Map.Entry::getKey)
+                        .filter(name -> names.standing(name) == ProcessNames.Standing.COVERED)
+                        .filter(name -> !name.equals(names.disk()))
+                        .filter(name -> !names.own().equals(Optional.of(name)))
+                        .toList();
+        if (!obsolete.isEmpty()) {
+            state.change(stored -> stored.withObjectProperty(KEY).remove(obsolete));
         }
     }
 
     /** Removes this process from the shared state, so that no redaction waits for it. */
     public void deregister(Redactions.State state) throws IOException {
-        state.change(stored -> stored.withObjectProperty(KEY).remove(context.process()));
+        Optional<String> own = ProcessNames.of(context).own();
+        if (own.isPresent()) {
+            state.change(stored -> stored.withObjectProperty(KEY).remove(own.get()));
+        }
     }
 
     /** Advances all open redactions and publishes the progress; for a process without the lease. */
     public void report(Redactions.State state) throws IOException {
+        Optional<String> own = ProcessNames.of(context).own();
+        if (own.isEmpty()) {
+            return;
+        }
         ObjectNode document = state.read();
         register(state, document);
         List<Redaction> open = SchedulerStateJson.read(document).openRedactions();
@@ -130,9 +161,9 @@ public final class LocalRedactions {
                 entry.put("heartbeat", "" + TimeUnit.NANOSECONDS.toMinutes(context.time().nanos()));
             }
         }
-        JsonNode published = document.path(KEY).path(context.process());
+        JsonNode published = document.path(KEY).path(own.get());
         if (!(entry.isEmpty() && published.isEmpty()) && !entry.equals(published)) {
-            state.change(stored -> stored.withObjectProperty(KEY).set(context.process(), entry));
+            state.change(stored -> stored.withObjectProperty(KEY).set(own.get(), entry));
         }
     }
 

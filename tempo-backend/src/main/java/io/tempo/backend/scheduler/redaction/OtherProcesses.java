@@ -14,8 +14,11 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -35,6 +38,9 @@ public final class OtherProcesses {
     /** The entries of processes that a redaction waits for, and since when they are unchanged. */
     private final Map<String, Seen> awaited = new HashMap<>();
 
+    /** Members that were removed for their silence; the member list still has them. */
+    private final Set<String> givenUp = new HashSet<>();
+
     private record Seen(JsonNode entry, long sinceNanos) {}
 
     public OtherProcesses(Ledger ledger, SchedulerContext context) {
@@ -45,6 +51,7 @@ public final class OtherProcesses {
     /** Forgets earlier waits; call it while no redaction is open. */
     void idle() {
         awaited.clear();
+        givenUp.clear();
     }
 
     /**
@@ -57,13 +64,18 @@ public final class OtherProcesses {
             throws IOException {
         Optional<String> obstacle = Optional.empty();
         JsonNode processes = ledger.document().path(LocalRedactions.KEY);
-        for (Map.Entry<String, JsonNode> process : processes.properties()) {
-            String name = process.getKey();
-            Report report = Report.read(process.getValue().path(redaction.id().toString()));
-            if (name.equals(context.process()) || reached.test(report)) {
+        ProcessNames names = ProcessNames.of(context);
+        Set<String> all = new LinkedHashSet<>(names.members());
+        all.removeAll(givenUp);
+        processes.fieldNames().forEachRemaining(all::add);
+        for (String name : all) {
+            JsonNode entry = processes.path(name);
+            Report report = Report.read(entry.path(redaction.id().toString()));
+            ProcessNames.Standing standing = names.standing(name);
+            if (standing == ProcessNames.Standing.COVERED || reached.test(report)) {
                 continue;
             }
-            if (isSilent(name, process.getValue())) {
+            if (standing == ProcessNames.Standing.LOST || isSilent(name, entry)) {
                 remove(name);
             } else {
                 String detail = report.obstacle() == null ? "" : ": " + report.obstacle();
@@ -96,6 +108,7 @@ public final class OtherProcesses {
                             document);
                 });
         awaited.remove(name);
+        givenUp.add(name);
         LOG.warn("redaction: {}", warning);
     }
 }

@@ -49,6 +49,10 @@ final class Orphans {
         }
         Set<UUID> before = found.getOrDefault(tenant, Set.of());
         found.put(tenant, now);
+        if (!now.isEmpty() && context.recent().awaitsTakeover()) {
+            // The log of a dead instance may have the commit of such a block.
+            return;
+        }
         for (UUID block : now) {
             if (before.contains(block) && !store.has(tenant, block, BlockStore.META)) {
                 ledger.check();

@@ -1,0 +1,27 @@
+package io.tempo.backend.redaction;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The identical instances on a store, as one of them knows them now.
+ *
+ * @param self empty until this instance has joined
+ * @param others without those of older versions, which report as single processes do
+ * @param isComplete false if there may be further instances
+ */
+public record Instances(Optional<Instance> self, List<Instance> others, boolean isComplete) {
+
+    public Instances {
+        others = List.copyOf(others);
+    }
+
+    /**
+     * One incarnation of an instance.
+     *
+     * @param name stays the same as long as the instance keeps its disk
+     * @param hasLocalLog whether its disk has spans that a restart would bring back
+     */
+    public record Instance(String name, UUID incarnation, boolean hasLocalLog) {}
+}

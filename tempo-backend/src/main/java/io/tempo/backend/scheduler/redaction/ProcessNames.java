@@ -1,0 +1,75 @@
+package io.tempo.backend.scheduler.redaction;
+
+import io.tempo.backend.redaction.Instances;
+import io.tempo.backend.redaction.Instances.Instance;
+import io.tempo.backend.scheduler.state.SchedulerContext;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The names under which processes report to redactions, at one moment. A single process goes by its
+ * host and path. An instance among peers goes by its incarnation, so that the member list tells
+ * which entries are missing and which are obsolete.
+ *
+ * @param disk this process's host and path
+ */
+record ProcessNames(String disk, Optional<Instances> instances) {
+    private static final Pattern INSTANCE =
+            Pattern.compile("(\\S+) \\(incarnation [0-9a-f-]{36}, log: (local|bucket)\\)");
+
+    /** Whether the process of an entry still has to report. */
+    enum Standing {
+        /** It is a member, or nothing is known about it. */
+        AWAITED,
+        /** It is this process, or another instance has its spans now. */
+        COVERED,
+        /** It was removed from the members with spans on its disk. */
+        LOST
+    }
+
+    static ProcessNames of(SchedulerContext context) {
+        return new ProcessNames(context.process(), context.recent().instances());
+    }
+
+    private static String name(Instance instance) {
+        return "%s (incarnation %s, log: %s)"
+                .formatted(
+                        instance.name(),
+                        instance.incarnation(),
+                        instance.hasLocalLog() ? "local" : "bucket");
+    }
+
+    /** The name of this process; empty while an instance has not joined. */
+    Optional<String> own() {
+        return instances.isEmpty()
+                ? Optional.of(disk)
+                : instances.get().self().map(ProcessNames::name);
+    }
+
+    /** The names of the other members, whether or not they have an entry. */
+    List<String> members() {
+        return instances.stream().flatMap(all -> all.others().stream()).map(ProcessNames::name).toList();
+    }
+
+    Standing standing(String name) {
+        if (name.equals(disk) || own().equals(Optional.of(name))) {
+            return Standing.COVERED;
+        }
+        Matcher instance = INSTANCE.matcher(name);
+        if (!instances.map(Instances::isComplete).orElse(false)
+                || !instance.matches()
+                || members().contains(name)) {
+            return Standing.AWAITED;
+        }
+        boolean diskIsInUse =
+                Stream.concat(instances.get().self().stream(), instances.get().others().stream())
+                        .anyMatch(member -> member.name().equals(instance.group(1)));
+        return (diskIsInUse || instance.group(2).equals("bucket"))
+                ? Standing.COVERED
+                : Standing.LOST;
+    }
+}
