@@ -11,9 +11,9 @@ import io.tempo.core.recent.RecentData;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.DirectoryLock;
 import io.tempo.core.storage.LocalObjectStore;
-import io.tempo.core.storage.ThreadPools;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.tasks.PeriodicTask;
 import io.tempo.livestore.Segment.CutReason;
 import io.tempo.livestore.wal.WalFile;
 import java.io.IOException;
@@ -28,8 +28,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -60,12 +58,14 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     private final DiskGuard disk;
     private final Capacity capacity;
     private final Sharing sharing;
+    private final boolean timers;
+    private final PeriodicTask sweeps;
+    private final PeriodicTask syncs;
 
     private volatile Recovery recovery;
     private DirectoryLock directoryLock;
     private LocalBlocks blocks;
     private SegmentCompleter completer;
-    private ScheduledExecutorService timer;
     private volatile boolean running;
 
     /**
@@ -137,11 +137,19 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         this.disk = new DiskGuard(seams.usableDiskBytes(), reserve);
         this.capacity = new Capacity(context, tenants);
         context.metrics().watch(tasks, context.memory());
-        if (seams.timers()) {
-            timer =
-                    Executors.newScheduledThreadPool(
-                            2, Thread.ofPlatform().daemon().name("live-store-", 0).factory());
-        }
+        this.timers = seams.timers();
+        this.sweeps =
+                new PeriodicTask(
+                        "live-store-sweep",
+                        "a sweep of the live-store failed",
+                        registry,
+                        this::sweep);
+        this.syncs =
+                new PeriodicTask(
+                        "live-store-sync",
+                        "syncing the write-ahead log failed",
+                        registry,
+                        this::syncLogs);
     }
 
     /** Heap bytes of all columns. */
@@ -177,10 +185,10 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         started.begin();
         recovery = started;
         running = true;
-        if (timer != null) {
-            schedule(this::sweep, settings.flushCheckPeriod());
+        if (timers) {
+            sweeps.start(settings.flushCheckPeriod());
             if (!settings.fsyncInterval().isZero()) {
-                schedule(this::syncLogs, settings.fsyncInterval());
+                syncs.start(settings.fsyncInterval());
             }
         }
         submitDue();
@@ -191,20 +199,6 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         return recovery == null
                 ? Optional.of("the live-store is starting")
                 : recovery.unreadyReason();
-    }
-
-    private void schedule(Runnable task, Duration period) {
-        timer.scheduleWithFixedDelay(
-                () -> {
-                    try {
-                        task.run();
-                    } catch (RuntimeException | Error e) {
-                        LOG.error("A periodic task of the live-store failed", e);
-                    }
-                },
-                period.toMillis(),
-                period.toMillis(),
-                TimeUnit.MILLISECONDS);
     }
 
     // ---- taking requests ----
@@ -567,10 +561,8 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
 
     /** Waits for what has begun: it changes files, too. */
     private void endTimer() {
-        if (timer != null) {
-            timer.shutdown();
-            ThreadPools.awaitEnd(timer, LOG, "a periodic task of the live store");
-        }
+        sweeps.finish();
+        syncs.finish();
     }
 
     private static void closeLog(Segment segment) {

@@ -5,9 +5,7 @@ import io.tempo.core.files.FileTrees;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.DirectoryLock;
 import io.tempo.core.storage.LocalObjectStore;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import io.tempo.core.tasks.PeriodicTask;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,9 +13,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /**
  * What the stores of all partitions of a process share: memory, the directory of local blocks, the
@@ -29,7 +24,6 @@ import java.util.concurrent.TimeUnit;
  */
 public final class SectionStores implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SectionStores.class);
     private static final String DIRECTORY = "span-log";
     private static final long COLUMN_CACHE_BYTES = 64 << 20;
 
@@ -40,10 +34,10 @@ public final class SectionStores implements AutoCloseable {
     private final LocalBlocks.ObjectStores objects;
     private final LiveContext context;
     private final TaskQueue tasks;
+    private final PeriodicTask sweeps;
     private final List<SectionStore> stores = new CopyOnWriteArrayList<>();
     private DirectoryLock directoryLock;
     private LocalBlocks blocks;
-    private ScheduledExecutorService timer;
 
     /**
      * @param settings what they say of the log does not matter here: there is none
@@ -70,6 +64,12 @@ public final class SectionStores implements AutoCloseable {
                         new LiveStoreMetrics(registry),
                         new MemoryAccount(settings.memoryLimitBytes()));
         context.metrics().watch(tasks, context.memory());
+        this.sweeps =
+                new PeriodicTask(
+                        "live-store-sweep",
+                        "a sweep of the live-store failed",
+                        registry,
+                        this::sweep);
     }
 
     /**
@@ -80,11 +80,7 @@ public final class SectionStores implements AutoCloseable {
      */
     public synchronized void start() throws IOException {
         open();
-        timer =
-                Executors.newSingleThreadScheduledExecutor(
-                        Thread.ofPlatform().daemon().name("live-store-sweep").factory());
-        long period = context.settings().flushCheckPeriod().toMillis();
-        timer.scheduleWithFixedDelay(this::trySweep, period, period, TimeUnit.MILLISECONDS);
+        sweeps.start(context.settings().flushCheckPeriod());
     }
 
     /** As {@link #start}, but sweeps only when it is told to. */
@@ -140,14 +136,6 @@ public final class SectionStores implements AutoCloseable {
         }
     }
 
-    private void trySweep() {
-        try {
-            sweep();
-        } catch (RuntimeException | Error e) {
-            LOG.error("A periodic task of the live-store failed", e);
-        }
-    }
-
     /** Cuts what is due, retries what has failed, deletes the files of what was let go. */
     void sweep() {
         for (SectionStore store : stores) {
@@ -167,9 +155,7 @@ public final class SectionStores implements AutoCloseable {
     /** Ends at once; the stores are of no use afterwards. */
     @Override
     public void close() {
-        if (timer != null) {
-            timer.shutdownNow();
-        }
+        sweeps.close();
         stores.forEach(SectionStore::close);
         tasks.close();
         synchronized (this) {

@@ -1,81 +1,68 @@
 package io.tempo.app.peers;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.peers.Peer;
 import io.tempo.core.peers.remote.PeerClient;
-import io.tempo.core.storage.ThreadPools;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import io.tempo.core.tasks.PeriodicTask;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.Collections;
+import java.util.List;
 
 /** Runs the periodic work of a {@link Peer}; a long takeover or poll delays no heartbeat. */
 public final class PeerTasks implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(PeerTasks.class);
-    private static final int TASKS = 3;
+    /** A takeover can begin as soon as a call has failed, so it is considered more often. */
+    private static final Duration TAKEOVER_INTERVAL = Duration.ofSeconds(1);
 
-    private final Peer peer;
-    private final PeerClient client;
     private final Duration tick;
-    private final ScheduledExecutorService threads =
-            Executors.newScheduledThreadPool(
-                    TASKS, Thread.ofPlatform().daemon().name("peers-", 0).factory());
+    private final PeriodicTask heartbeats;
+    private final PeriodicTask maintenance;
+    private final PeriodicTask takeovers;
 
-    @FunctionalInterface
-    private interface Task {
-        void run() throws IOException;
-    }
-
-    public PeerTasks(Peer peer, PeerClient client, Duration tick) {
-        this.peer = peer;
-        this.client = client;
+    /** Tasks that are idle until they are started. */
+    public PeerTasks(Peer peer, PeerClient client, Duration tick, MeterRegistry metrics) {
         this.tick = tick;
+        this.heartbeats =
+                new PeriodicTask(
+                        "peers-heartbeat",
+                        "the heartbeat of this instance failed, will retry",
+                        metrics,
+                        () -> heartbeat(peer, client));
+        this.maintenance =
+                new PeriodicTask(
+                        "peers-maintenance",
+                        "listing blocks or trimming the log failed, will retry",
+                        metrics,
+                        peer::maintain);
+        this.takeovers =
+                new PeriodicTask(
+                        "peers-takeover",
+                        "deleting the logs of former instances failed, will retry",
+                        metrics,
+                        peer::takeOverMissing);
     }
 
     /** Announces the instance, which is normally ready when this returns, and starts the timers. */
     public void start() {
-        Runnable heartbeat = logged("the heartbeat", this::heartbeat);
-        Runnable maintenance = logged("listing blocks or trimming the log", peer::maintain);
-        heartbeat.run();
-        // The first listing of the blocks may take longer than the heartbeat timeout.
-        schedule(heartbeat, tick, tick);
-        maintenance.run();
-        schedule(maintenance, tick, tick);
-        schedule(logged("a takeover", peer::takeOverMissing), Duration.ZERO, Duration.ofSeconds(1));
+        heartbeats.runOnce();
+        // Before the first listing of the blocks, which may take longer than the heartbeat timeout.
+        heartbeats.start(tick);
+        takeovers.start(Collections.min(List.of(tick, TAKEOVER_INTERVAL)));
+        takeovers.wake();
+        maintenance.runOnce();
+        maintenance.start(tick);
     }
 
-    private void heartbeat() throws IOException {
+    private static void heartbeat(Peer peer, PeerClient client) throws IOException {
         peer.heartbeat();
         client.retain(peer.roster().members());
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The tasks log their failures.
-    private void schedule(Runnable task, Duration delay, Duration period) {
-        threads.scheduleWithFixedDelay(
-                task, delay.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
-    }
-
-    private Runnable logged(String name, Task task) {
-        return () -> {
-            try {
-                task.run();
-            } catch (IOException e) {
-                if (!threads.isShutdown()) {
-                    LOG.warn("peers: {} failed, will retry: {}", name, e.getMessage());
-                }
-            } catch (RuntimeException | Error e) {
-                LOG.error("peers: {} failed, will retry", name, e);
-            }
-        };
-    }
-
     @Override
     public void close() {
-        threads.shutdownNow();
-        ThreadPools.awaitEnd(threads, LOG, "a periodic task of peers");
+        takeovers.close();
+        maintenance.close();
+        heartbeats.close();
     }
 }

@@ -1,9 +1,11 @@
 package io.tempo.app.peers;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.core.peers.Peer;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.lease.SharedState;
+import io.tempo.core.tasks.PeriodicTask;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,33 +29,36 @@ public final class SecondWriterCheck implements AutoCloseable {
     /** In a bucket, the lease of a killed process lasts for another minute. */
     private static final Duration BUCKET_DELAY = Duration.ofSeconds(90);
 
-    private final Thread thread;
+    private final PeriodicTask task;
+
+    // For the thread of the task.
+    private boolean checked;
+    private boolean warned;
 
     /**
      * Starts to watch.
      *
      * @param self the name under which this process holds the lease
      */
-    public SecondWriterCheck(ObjectStore store, String self, BooleanSupplier hasLease) {
-        thread = Thread.ofVirtual().name("second-writer").start(() -> watch(store, self, hasLease));
+    public SecondWriterCheck(
+            ObjectStore store, String self, BooleanSupplier hasLease, MeterRegistry metrics) {
+        task =
+                new PeriodicTask(
+                        "second-writer-check",
+                        "cannot check for a second writer",
+                        metrics,
+                        () -> check(store, self, hasLease.getAsBoolean()));
+        task.start(store.locks().isPresent() ? FOLDER_DELAY : BUCKET_DELAY);
     }
 
-    private static void watch(ObjectStore store, String self, BooleanSupplier hasLease) {
-        for (boolean first = true; ; first = false) {
-            try {
-                Thread.sleep(store.locks().isPresent() ? FOLDER_DELAY : BUCKET_DELAY);
-                Optional<String> warning =
-                        first || !hasLease.getAsBoolean() ? warning(store, self) : Optional.empty();
-                if (warning.isPresent()) {
-                    LOG.warn("{}", warning.get());
-                    return;
-                }
-            } catch (IOException e) {
-                LOG.debug("cannot check for a second writer", e);
-            } catch (InterruptedException closed) {
-                return;
-            }
+    private void check(ObjectStore store, String self, boolean hasLease) throws IOException {
+        if (warned || (checked && hasLease)) {
+            return;
         }
+        Optional<String> warning = warning(store, self);
+        warning.ifPresent(text -> LOG.warn("{}", text));
+        warned = warning.isPresent();
+        checked = true;
     }
 
     static Optional<String> warning(ObjectStore store, String self) throws IOException {
@@ -74,6 +79,6 @@ public final class SecondWriterCheck implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.interrupt();
+        task.close();
     }
 }

@@ -65,7 +65,11 @@ final class AllInOne implements Composition {
         if (!peers) {
             shell.serving(
                     "second-writer-check",
-                    new SecondWriterCheck(store.objects(), BackendParts.name(), scheduler::isActive));
+                    new SecondWriterCheck(
+                            store.objects(),
+                            BackendParts.name(),
+                            scheduler::isActive,
+                            shell.metrics()));
         }
         // The next start does what the worker has begun: this end must not wait for it.
         shell.intake(

@@ -117,7 +117,9 @@ final class PeerParts implements RecentParts {
                         client,
                         times,
                         UUID::randomUUID);
-        tasks = shell.serving("peer-tasks", new PeerTasks(peer, client, times.tick()));
+        tasks =
+                shell.serving(
+                        "peer-tasks", new PeerTasks(peer, client, times.tick(), shell.metrics()));
         addQueries(backend);
         shell.<AutoCloseable>intake(
                 "live-store",

@@ -23,6 +23,7 @@ import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentPartitions.NotOwnedException;
 import io.tempo.core.recent.RecentPartitions.Opened;
 import io.tempo.core.recent.RecentView;
+import io.tempo.core.tasks.PeriodicTask;
 import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.livestore.SectionStores;
 import io.tempo.livestore.TenantPolicy;
@@ -47,8 +48,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
@@ -89,9 +88,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
             Executors.newFixedThreadPool(
                     Runtime.getRuntime().availableProcessors(),
                     Thread.ofPlatform().daemon().name("live-store-take-", 0).factory());
-    private final ScheduledExecutorService upkeep =
-            Executors.newSingleThreadScheduledExecutor(
-                    Thread.ofPlatform().daemon().name("live-store-upkeep").factory());
+    private final PeriodicTask upkeep;
     private final SpanLogThread thread;
     private volatile SpanLogReader reader;
     private volatile boolean crash;
@@ -143,6 +140,12 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
                         dropped(registry, "decoding_failed"), dropped(registry, "invalid_tenant"));
         this.unreadableBatches = dropped(registry, "unreadable_batch");
         this.thread = new SpanLogThread("live-store-poll", settings.kafka(), admin, new Work());
+        this.upkeep =
+                new PeriodicTask(
+                        "live-store-upkeep",
+                        "Cannot fetch the offsets of the span log",
+                        registry,
+                        this::tryUpkeep);
     }
 
     private static Counter dropped(MeterRegistry registry, String reason) {
@@ -159,8 +162,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     public void start() throws IOException {
         stores.start();
         thread.start();
-        long period = settings.askInterval().toMillis();
-        upkeep.scheduleWithFixedDelay(this::tryUpkeep, period, period, TimeUnit.MILLISECONDS);
+        upkeep.start(settings.askInterval());
     }
 
     /**
@@ -310,15 +312,13 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
 
     // ---- upkeep ----
 
-    private void tryUpkeep() {
+    private void tryUpkeep() throws IOException {
         try {
             upkeep();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (RuntimeException | Error e) {
-            if (!thread.isStopping()) {
-                LOG.warn("Cannot fetch the offsets of the span log: {}", e.toString());
-            }
+        } catch (KafkaException e) {
+            throw new IOException(e.toString(), e);
         }
     }
 
@@ -379,13 +379,8 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     /** Stops reading, commits, and leaves the group for good or for a while; see the class. */
     @Override
     public void close() {
-        upkeep.shutdownNow();
+        upkeep.close();
         thread.close(END, this::wakeup);
-        try {
-            upkeep.awaitTermination(END.toSeconds(), TimeUnit.SECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
         takers.shutdown();
         lag.close();
         stores.close();

@@ -52,7 +52,10 @@ record ProcessNames(String disk, Optional<Instances> instances) {
 
     /** The names of the other members, whether or not they have an entry. */
     List<String> members() {
-        return instances.stream().flatMap(all -> all.others().stream()).map(ProcessNames::name).toList();
+        return instances.stream()
+                .flatMap(all -> all.others().stream())
+                .map(ProcessNames::name)
+                .toList();
     }
 
     Standing standing(String name) {

@@ -79,7 +79,9 @@ public final class PeriodicTask implements AutoCloseable {
                 long nanos = TimeUnit.NANOSECONDS.convert(interval.get());
                 var _ = wakeUps.tryAcquire(nanos, TimeUnit.NANOSECONDS);
                 wakeUps.drainPermits();
-                runOnce();
+                if (!closed) {
+                    runOnce();
+                }
             } catch (InterruptedException | OutOfMemoryError e) {
                 // Only closing ends the task. Logging a failure can run out of memory as well.
             }
@@ -132,12 +134,24 @@ public final class PeriodicTask implements AutoCloseable {
     /** Interrupts a run on the task's thread, and waits up to five seconds for it to end. */
     @Override
     public void close() {
+        stop(true);
+    }
+
+    /** As {@link #close} without the interrupt, which would close the file channels of a run. */
+    public void finish() {
+        stop(false);
+    }
+
+    private void stop(boolean interrupt) {
         closed = true;
         Thread started = thread;
         if (started == null || started.equals(Thread.currentThread())) {
             return;
         }
-        started.interrupt();
+        wake();
+        if (interrupt) {
+            started.interrupt();
+        }
         try {
             if (!started.join(MAX_STOP_TIME)) {
                 LOG.warn(
