@@ -26,6 +26,8 @@ final class ConditionMatcher {
     /** From here on, different integers can become the same float. */
     private static final double INEXACT = 0x1p53;
 
+    private static final int ALL_STRIPES = (1 << Stripes.COUNT) - 1;
+
     private final IndexFile file;
     private final Summary summary;
 
@@ -108,12 +110,8 @@ final class ConditionMatcher {
         if (comparison.operator() == Operator.REGEX) {
             kept.or(RowGroups.both(present, field.encoded()));
         }
-        BitSet hashed = new BitSet();
-        if (comparison.operator() == Operator.EQUAL && !FieldNames.isDuration(comparison.field())) {
-            hashed.or(RowGroups.without(unlisted, field.unhashed()));
-            hashed.or(RowGroups.both(unknown, summary.coverage().values()));
-            kept.or(byNeedles(hash(comparison.literal()), hashed, hashed));
-        }
+        BitSet hashed = hashed(comparison, among);
+        kept.or(byNeedles(hash(comparison.literal()), hashed, hashed));
         unlisted.andNot(hashed);
         kept.or(
                 comparison.text() != null
@@ -121,6 +119,59 @@ final class ConditionMatcher {
                         : byBounds(comparison, unlisted));
         kept.or(RowGroups.without(unknown, hashed));
         return kept;
+    }
+
+    /** Those of some row groups for which a comparison is looked up in the needles. */
+    private BitSet hashed(Comparison comparison, BitSet among) {
+        if (comparison.operator() != Operator.EQUAL || FieldNames.isDuration(comparison.field())) {
+            return new BitSet();
+        }
+        FieldPresence field = presence(comparison.field());
+        BitSet hashed = RowGroups.without(field.unlisted(), field.unhashed());
+        hashed.or(RowGroups.without(summary.coverage().values(), summary.coverage().fields()));
+        hashed.and(among);
+        return hashed;
+    }
+
+    /**
+     * The stripes of a row group in which it may hold, a bit for each. All of a condition holds
+     * within one trace, and so within one stripe.
+     */
+    int stripes(Condition condition, int rowGroup) throws IOException {
+        BitSet only = new BitSet();
+        only.set(rowGroup);
+        return switch (condition) {
+            case Condition.AllOf all -> {
+                int stripes = ALL_STRIPES;
+                for (Condition operand : all.operands()) {
+                    stripes &= stripes(operand, rowGroup);
+                }
+                yield stripes;
+            }
+            case Condition.AnyOf any -> {
+                int stripes = 0;
+                for (Condition operand : any.operands()) {
+                    stripes |= stripes(operand, rowGroup);
+                }
+                yield stripes;
+            }
+            case Comparison comparison when !hashed(comparison, only).isEmpty() ->
+                    stripes(hash(comparison.literal()), rowGroup);
+            case Condition.HasTrace trace when summary.coverage().traceIds().get(rowGroup) ->
+                    stripes(Needles.hash(trace.id()), rowGroup);
+            default -> matching(condition, only).isEmpty() ? 0 : ALL_STRIPES;
+        };
+    }
+
+    private int stripes(long hash, int rowGroup) throws IOException {
+        int stripes = 0;
+        for (long needle : NeedleSet.find(file, hash)) {
+            if (Needles.rowGroupOf(needle) == rowGroup) {
+                int stripe = Needles.stripeOf(needle);
+                stripes |= stripe == Needles.ANY_STRIPE ? ALL_STRIPES : 1 << (stripe - 1);
+            }
+        }
+        return stripes;
     }
 
     private static long hash(Static literal) {
@@ -138,7 +189,8 @@ final class ConditionMatcher {
     private BitSet byNeedles(long hash, BitSet among, BitSet hashed) throws IOException {
         BitSet kept = RowGroups.without(among, hashed);
         if (among.intersects(hashed)) {
-            kept.or(RowGroups.both(among, NeedleSet.find(file, hash)));
+            NeedleSet.find(file, hash).forEach(needle -> kept.set(Needles.rowGroupOf(needle)));
+            kept.and(among);
         }
         return kept;
     }

@@ -14,10 +14,11 @@ import java.util.BitSet;
  *     tags that a scan finds
  * @param values the needles have all values of all their attributes and text intrinsics
  * @param traceIds the needles have their trace ids
+ * @param striped their needles name stripes
  */
-record Coverage(BitSet fields, BitSet tags, BitSet values, BitSet traceIds) {
+record Coverage(BitSet fields, BitSet tags, BitSet values, BitSet traceIds, BitSet striped) {
     Coverage() {
-        this(new BitSet(), new BitSet(), new BitSet(), new BitSet());
+        this(new BitSet(), new BitSet(), new BitSet(), new BitSet(), new BitSet());
     }
 
     /** Adds those of another file, whose row groups begin at a number. */
@@ -26,6 +27,7 @@ record Coverage(BitSet fields, BitSet tags, BitSet values, BitSet traceIds) {
         RowGroups.addAll(tags, other.tags, firstRowGroup);
         RowGroups.addAll(values, other.values, firstRowGroup);
         RowGroups.addAll(traceIds, other.traceIds, firstRowGroup);
+        RowGroups.addAll(striped, other.striped, firstRowGroup);
     }
 
     void write(PageOutput out) {
@@ -33,9 +35,10 @@ record Coverage(BitSet fields, BitSet tags, BitSet values, BitSet traceIds) {
         out.writeBits(tags);
         out.writeBits(values);
         out.writeBits(traceIds);
+        out.writeBits(striped);
     }
 
     static Coverage read(PageInput in) throws IOException {
-        return new Coverage(in.readBits(), in.readBits(), in.readBits(), in.readBits());
+        return new Coverage(in.readBits(), in.readBits(), in.readBits(), in.readBits(), in.readBits());
     }
 }

@@ -25,7 +25,7 @@ final class FieldCollector {
     private final NeedleList needles;
     private final long maxNeedles;
 
-    /** Recent values, and for each the number of its field times 8 plus its type. */
+    /** Recent values, and for each the number of its field, its stripe and its type. */
     private final long[] recentValues = new long[1 << RECENT_BITS];
 
     private final long[] recentTags = new long[1 << RECENT_BITS];
@@ -34,6 +34,7 @@ final class FieldCollector {
     private int rowGroup;
     private int firstNeedle;
     private ByteStrings strings;
+    private OwnerStripes stripes;
     private Set<Scalar> listed;
     private long listedBytes;
     private boolean isListed;
@@ -67,11 +68,12 @@ final class FieldCollector {
     }
 
     /** Begins a field, whose texts are ids into these strings. */
-    void begin(int newRowGroup, ByteStrings newStrings) {
+    void begin(int newRowGroup, ByteStrings newStrings, OwnerStripes newStripes) {
         fieldNumber++;
         rowGroup = newRowGroup;
         firstNeedle = needles.size();
         strings = newStrings;
+        stripes = newStripes;
         listed = new HashSet<>();
         listedBytes = 0;
         isListed = true;
@@ -85,14 +87,15 @@ final class FieldCollector {
 
     void addAll(AttributeEntries entries) {
         for (int row = 0; row < entries.count(); row++) {
+            int owner = entries.owners()[row];
             byte type = entries.types()[row];
             long value = entries.values()[row];
             if (type <= ValueType.BOOL) {
-                add(type, value);
+                add(owner, type, value);
             } else if (ValueType.isArray(type)) {
                 int start = ValueType.arrayStart(value);
                 for (int i = start; i < start + ValueType.arrayCount(value); i++) {
-                    add(ValueType.elementType(type), entries.elements()[i]);
+                    add(owner, ValueType.elementType(type), entries.elements()[i]);
                 }
             } else {
                 hasEncoded |= type == ValueType.OTHER;
@@ -110,17 +113,18 @@ final class FieldCollector {
     }
 
     /** Adds a scalar, as {@link ValueType} has it. */
-    void add(byte type, long value) {
+    void add(int owner, byte type, long value) {
+        int stripe = stripes.stripeOf(owner);
         int slot = (int) ((value * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - RECENT_BITS));
-        long tag = fieldNumber << 3 | type;
+        long tag = (fieldNumber << Needles.STRIPE_BITS | stripe) << Byte.SIZE | type;
         if (recentValues[slot] != value || recentTags[slot] != tag) {
             recentValues[slot] = value;
             recentTags[slot] = tag;
-            addNew(type, value);
+            addNew(stripe, type, value);
         }
     }
 
-    private void addNew(byte type, long value) {
+    private void addNew(int stripe, byte type, long value) {
         long hash;
         if (type == ValueType.STRING) {
             hasText = true;
@@ -136,7 +140,7 @@ final class FieldCollector {
         }
         isHashed &= needles.size() < maxNeedles;
         if (isHashed) {
-            needles.add(Needles.of(hash, rowGroup));
+            needles.add(Needles.of(hash, rowGroup, stripe));
         }
         if (isListed) {
             list(type, value);
@@ -188,6 +192,7 @@ final class FieldCollector {
         }
         if (isHashed) {
             needles.sortDistinct(firstNeedle);
+            needles.joinStripes(firstNeedle);
         } else {
             needles.truncate(firstNeedle);
         }

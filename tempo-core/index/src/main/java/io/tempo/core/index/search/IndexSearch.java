@@ -53,6 +53,17 @@ public final class IndexSearch {
                 : new ConditionMatcher(file).matching(condition, kept);
     }
 
+    /** The stripes of a {@linkplain #matching matching} row group where a condition may hold. */
+    public Stripes stripes(int rowGroup, Condition condition) throws IOException {
+        if (!Summary.of(file).coverage().striped().get(rowGroup)) {
+            return Stripes.ALL;
+        }
+        int stripes = new ConditionMatcher(file).stripes(condition, rowGroup);
+        return stripes == 0
+                ? Stripes.ALL
+                : new Stripes(Integer.numberOfTrailingZeros(stripes), NeedleList.bitLength(stripes));
+    }
+
     /** No data of a row group that is in a window lies after this time; -1 if it has none there. */
     public long endNanos(int rowGroup, Window window) throws IOException {
         if (window.excludesNothing()) {

@@ -50,6 +50,20 @@ final class NeedleList {
         size = kept;
     }
 
+    /** Of sorted needles from a position on, joins those that differ only in their stripe. */
+    void joinStripes(int from) {
+        int kept = from;
+        for (int i = from; i < size; i++) {
+            long anyStripe = needles[i] - Needles.stripeOf(needles[i]);
+            if (kept > from && needles[kept - 1] >= anyStripe) {
+                needles[kept - 1] = anyStripe;
+            } else {
+                needles[kept++] = needles[i];
+            }
+        }
+        size = kept;
+    }
+
     /** Hashes are uniform, so one pass by their upper bits leaves buckets of a few. */
     private void scatterAndSort(int from) {
         long[] unsorted = Arrays.copyOfRange(needles, from, size);

@@ -12,7 +12,7 @@ import java.util.Arrays;
 
 /**
  * Sorted needles as a Golomb-coded set (Putze, Sanders and Singler, 2007): the gaps between hashes
- * in Rice code, each followed by its row group. An instance reads one page from its beginning, and
+ * in Rice code, each followed by its row group and its stripe. An instance reads one page from its beginning, and
  * is not thread-safe.
  */
 final class NeedlePage {
@@ -26,6 +26,7 @@ final class NeedlePage {
     private final long endBit;
     private final int riceBits;
     private final int rowGroupBits;
+    private final int stripeBits;
     private final int firstRowGroup;
     private long position;
     private long hash;
@@ -46,6 +47,7 @@ final class NeedlePage {
         riceBits = in.readVarint(Needles.HASH_BITS);
         firstRowGroup = in.readVarint(IndexFile.MAX_ROW_GROUPS);
         rowGroupBits = in.readVarint(Needles.ROW_GROUP_BITS);
+        stripeBits = in.readVarint(Needles.STRIPE_BITS);
         bits =
                 page.slice(page.limit() - in.remaining(), in.remaining())
                         .order(ByteOrder.LITTLE_ENDIAN);
@@ -66,9 +68,13 @@ final class NeedlePage {
         }
         position += zeros + 1;
         long rest = window();
-        position += riceBits + rowGroupBits;
+        position += riceBits + rowGroupBits + stripeBits;
         hash += (quotient + zeros) << riceBits | (rest & mask(riceBits));
-        return Needles.of(hash, firstRowGroup + (int) (rest >>> riceBits & mask(rowGroupBits)));
+        long place = rest >>> riceBits;
+        return Needles.of(
+                hash,
+                firstRowGroup + (int) (place & mask(rowGroupBits)),
+                (int) (place >>> rowGroupBits & mask(stripeBits)));
     }
 
     private long window() throws IOException {
@@ -86,12 +92,15 @@ final class NeedlePage {
         int riceBits = Math.max(0, NeedleList.bitLength(range / Math.max(1, count)) - 1);
         int firstRowGroup = count == 0 ? 0 : Integer.MAX_VALUE;
         int lastRowGroup = 0;
+        int lastStripe = 0;
         for (int i = from; i < to; i++) {
             firstRowGroup = Math.min(firstRowGroup, Needles.rowGroupOf(needles.get(i)));
             lastRowGroup = Math.max(lastRowGroup, Needles.rowGroupOf(needles.get(i)));
+            lastStripe = Math.max(lastStripe, Needles.stripeOf(needles.get(i)));
         }
+        int stripeBits = NeedleList.bitLength(lastStripe);
         int rowGroupBits = NeedleList.bitLength(lastRowGroup - firstRowGroup);
-        int fixedBits = 1 + riceBits + rowGroupBits;
+        int fixedBits = 1 + riceBits + rowGroupBits + stripeBits;
         long maxBits = (long) count * fixedBits + (range >>> riceBits);
         ByteBuffer bits =
                 ByteBuffer.allocate(Math.toIntExact(maxBits / Byte.SIZE + 1 + PADDING))
@@ -103,7 +112,8 @@ final class NeedlePage {
             hash += gap;
             position += gap >>> riceBits;
             long rowGroup = (long) Needles.rowGroupOf(needle) - firstRowGroup;
-            long code = (rowGroup << riceBits | (gap & mask(riceBits))) << 1 | 1;
+            long place = (long) Needles.stripeOf(needle) << rowGroupBits | rowGroup;
+            long code = (place << riceBits | (gap & mask(riceBits))) << 1 | 1;
             int at = (int) (position >>> 3);
             // Only the first of these bytes can have bits already.
             bits.putLong(at, (bits.get(at) & 0xFF) | code << (position & 7));
@@ -115,6 +125,7 @@ final class NeedlePage {
         out.writeVarint(riceBits);
         out.writeVarint(firstRowGroup);
         out.writeVarint(rowGroupBits);
+        out.writeVarint(stripeBits);
         out.writeRaw(Arrays.copyOf(bits.array(), (int) Math.ceilDiv(position, 8) + PADDING));
         return out.toByteArray();
     }

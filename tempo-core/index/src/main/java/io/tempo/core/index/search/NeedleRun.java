@@ -71,7 +71,7 @@ final class NeedleRun {
             head = next();
         }
         while (head < bound) {
-            list.add(head + firstRowGroup);
+            list.add(head + Needles.of(0, firstRowGroup, 0));
             head = next();
         }
     }

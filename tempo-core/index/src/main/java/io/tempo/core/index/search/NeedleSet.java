@@ -4,7 +4,7 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexWriter;
 
 import java.io.IOException;
-import java.util.BitSet;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -30,7 +30,7 @@ final class NeedleSet {
         int pageBits = Math.min(MAX_PAGE_BITS, NeedleList.bitLength(count / PAGE_NEEDLES));
         NeedleList needles = new NeedleList();
         for (long page = 1; page <= 1 << pageBits; page++) {
-            long bound = Needles.of(page << (Needles.HASH_BITS - pageBits), 0);
+            long bound = Needles.of(page << (Needles.HASH_BITS - pageBits), 0, 0);
             needles.truncate(0);
             for (NeedleRun run : runs) {
                 run.takeBelow(bound, needles);
@@ -42,8 +42,8 @@ final class NeedleSet {
         }
     }
 
-    /** The row groups that have a needle with a hash. */
-    static BitSet find(IndexFile file, long hash) throws IOException {
+    /** The needles with a hash. */
+    static List<Long> find(IndexFile file, long hash) throws IOException {
         int number = (int) ((hash * file.pageCount(PART)) >>> Needles.HASH_BITS);
         NeedlePage page =
                 new NeedlePage(
@@ -53,10 +53,10 @@ final class NeedleSet {
                                         NeedlePage.Encoded.class,
                                         NeedlePage.Encoded::new)
                                 .bytes());
-        BitSet found = new BitSet();
+        List<Long> found = new ArrayList<>();
         for (long needle = page.next(); Needles.hashOf(needle) <= hash; needle = page.next()) {
             if (Needles.hashOf(needle) == hash) {
-                found.set(Needles.rowGroupOf(needle));
+                found.add(needle);
             }
         }
         return found;

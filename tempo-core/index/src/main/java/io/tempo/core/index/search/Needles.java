@@ -4,9 +4,9 @@ import io.airlift.compress.v3.xxhash.XxHash64JavaHasher;
 import io.tempo.core.model.TraceId;
 
 /**
- * How values become needles. A needle is a {@code long}: the hash of a value, followed by 16 bits
- * for the row group that has it. The key of the value is not hashed, so that one look-up serves all
- * scopes.
+ * How values become needles. A needle is a {@code long}: the hash of a value, then 16 bits for the
+ * row group that has it and 4 for the {@link Stripes stripe}. The key of the value is not hashed,
+ * so that one look-up serves all scopes.
  *
  * <p>A look-up of an absent value finds a row group of a million values by mistake once in 2,000
  * times. That only costs a scan of this row group.
@@ -14,6 +14,10 @@ import io.tempo.core.model.TraceId;
 final class Needles {
     static final int HASH_BITS = 31;
     static final int ROW_GROUP_BITS = 16;
+    static final int STRIPE_BITS = 4;
+
+    /** In place of a stripe, which is counted from 1: the value is in several, or there are none. */
+    static final int ANY_STRIPE = 0;
 
     /** Greater than any needle. */
     static final long END = Long.MAX_VALUE;
@@ -47,15 +51,19 @@ final class Needles {
         return hash >>> (Long.SIZE - HASH_BITS);
     }
 
-    static long of(long hash, int rowGroup) {
-        return hash << ROW_GROUP_BITS | rowGroup;
+    static long of(long hash, int rowGroup, int stripe) {
+        return (hash << ROW_GROUP_BITS | rowGroup) << STRIPE_BITS | stripe;
     }
 
     static long hashOf(long needle) {
-        return needle >>> ROW_GROUP_BITS;
+        return needle >>> (ROW_GROUP_BITS + STRIPE_BITS);
     }
 
     static int rowGroupOf(long needle) {
-        return (int) needle & ((1 << ROW_GROUP_BITS) - 1);
+        return (int) (needle >>> STRIPE_BITS) & ((1 << ROW_GROUP_BITS) - 1);
+    }
+
+    static int stripeOf(long needle) {
+        return (int) needle & ((1 << STRIPE_BITS) - 1);
     }
 }

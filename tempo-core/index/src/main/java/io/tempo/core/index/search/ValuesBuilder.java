@@ -25,7 +25,7 @@ import java.util.List;
  * of finished row groups wait encoded, in about two bytes each. Not thread-safe.
  */
 final class ValuesBuilder implements IndexPart.Builder {
-    /** A needle is allowed for so many bytes of data, which keeps them under 5% of a block. */
+    /** A needle is allowed for so many bytes of data, which keeps them at about 5% of a block. */
     private static final int DATA_BYTES_PER_NEEDLE = 40;
 
     private static final int MIN_NEEDLES = 8192;
@@ -44,6 +44,7 @@ final class ValuesBuilder implements IndexPart.Builder {
     private static final int RUN_PAGE_NEEDLES = 1 << 16;
 
     private final BlockReader block;
+    private final int minStripedSpans;
     private final long maxRunBytes;
     private final SummaryBuilder summary;
     private final NeedleList needles = new NeedleList();
@@ -52,8 +53,12 @@ final class ValuesBuilder implements IndexPart.Builder {
     private long runBytes;
     private long needleCount;
 
-    ValuesBuilder(BlockReader block, long memoryBytes) {
+    /** Whether the current row group is divided into stripes. */
+    private boolean isStriped;
+
+    ValuesBuilder(BlockReader block, long memoryBytes, int minStripedSpans) {
         this.block = block;
+        this.minStripedSpans = minStripedSpans;
         this.maxRunBytes = memoryBytes / 4;
         this.summary =
                 new SummaryBuilder(
@@ -65,6 +70,13 @@ final class ValuesBuilder implements IndexPart.Builder {
 
     @Override
     public void add(int rowGroup, TraceTable table) {
+        boolean isRegular = hasSpansEverywhere(table);
+        isStriped = isRegular && table.spanCount() >= minStripedSpans;
+        Coverage coverage = summary.coverage();
+        coverage.fields().set(rowGroup);
+        coverage.tags().set(rowGroup, isRegular);
+        coverage.striped().set(rowGroup, isStriped);
+
         needles.truncate(0);
         List<Hashed> fields = new ArrayList<>();
         addIntrinsics(rowGroup, table, fields);
@@ -73,9 +85,6 @@ final class ValuesBuilder implements IndexPart.Builder {
             addAttributes(rowGroup, table, scope, fields);
             table.releaseAttributes(scope);
         }
-        Coverage coverage = summary.coverage();
-        coverage.fields().set(rowGroup);
-        coverage.tags().set(rowGroup, hasSpansEverywhere(table));
 
         // Each row group has its share, so that the last ones of a large block have needles too.
         long room = (maxRunBytes - runBytes) / (block.rowGroupCount() - rowGroup) / ENCODED_BYTES;
@@ -88,8 +97,10 @@ final class ValuesBuilder implements IndexPart.Builder {
                         keepWithin(Math.min(room, allowed) - table.traceCount(), fields, rowGroup));
         if (table.traceCount() <= room) {
             coverage.traceIds().set(rowGroup);
+            OwnerStripes stripes = stripes(table, Intrinsic.TRACE_ID);
             for (int trace = 0; trace < table.traceCount(); trace++) {
-                needles.add(Needles.of(Needles.hash(table.traceId(trace)), rowGroup));
+                long hash = Needles.hash(table.traceId(trace));
+                needles.add(Needles.of(hash, rowGroup, stripes.stripeOf(trace)));
             }
         }
         addRun();
@@ -99,27 +110,31 @@ final class ValuesBuilder implements IndexPart.Builder {
         FieldNames.TEXTS.forEach(
                 (intrinsic, field) -> {
                     StringColumn column = table.strings(field);
-                    collector.begin(rowGroup, column.strings());
+                    collector.begin(rowGroup, column.strings(), stripes(table, intrinsic));
                     for (int i = 0, count = owners(table, intrinsic); i < count; i++) {
-                        collector.add(ValueType.STRING, column.ids()[i]);
+                        collector.add(i, ValueType.STRING, column.ids()[i]);
                     }
                     fields.add(collector.end(intrinsic.text(), summary));
                 });
         FieldNames.CODES.forEach(
                 (intrinsic, field) -> {
                     long[] codes = table.numbers(field);
-                    collector.begin(rowGroup, ByteStrings.EMPTY);
+                    collector.begin(rowGroup, ByteStrings.EMPTY, stripes(table, intrinsic));
                     for (int i = 0, count = owners(table, intrinsic); i < count; i++) {
-                        collector.add(ValueType.INT, codes[i]);
+                        collector.add(i, ValueType.INT, codes[i]);
                     }
                     fields.add(collector.end(intrinsic.text(), summary));
                 });
         FieldNames.DURATIONS.forEach(
                 (intrinsic, field) -> {
-                    collector.begin(rowGroup, ByteStrings.EMPTY);
+                    collector.begin(rowGroup, ByteStrings.EMPTY, stripes(table, intrinsic));
                     collector.addBounds(table.numbers(field), owners(table, intrinsic));
                     collector.end(intrinsic.text(), summary);
                 });
+    }
+
+    private OwnerStripes stripes(TraceTable table, Intrinsic intrinsic) {
+        return isStriped ? OwnerStripes.of(table, intrinsic.level()) : OwnerStripes.none();
     }
 
     private static int owners(TraceTable table, Intrinsic intrinsic) {
@@ -135,9 +150,10 @@ final class ValuesBuilder implements IndexPart.Builder {
     private void addAttributes(
             int rowGroup, TraceTable table, AttributeScope scope, List<Hashed> fields) {
         String prefix = FieldNames.prefix(scope);
+        OwnerStripes stripes = isStriped ? OwnerStripes.of(table, scope) : OwnerStripes.none();
         for (String key : table.attributeKeys(scope)) {
             AttributeEntries entries = table.attributeEntries(scope, key);
-            collector.begin(rowGroup, entries == null ? ByteStrings.EMPTY : entries.strings());
+            collector.begin(rowGroup, entries == null ? ByteStrings.EMPTY : entries.strings(), stripes);
             if (entries != null) {
                 collector.addAll(entries);
             }

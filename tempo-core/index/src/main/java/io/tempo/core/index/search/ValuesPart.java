@@ -14,9 +14,12 @@ import java.util.List;
 public final class ValuesPart implements IndexPart {
     private static final long MAX_READ_BYTES = 4 << 20;
 
+    /** A smaller row group is read whole as quickly as a stripe, which takes one more round. */
+    private static final int MIN_STRIPED_SPANS = 200_000;
+
     @Override
     public Builder builder(BlockReader block, long memoryBytes) {
-        return new ValuesBuilder(block, memoryBytes);
+        return new ValuesBuilder(block, memoryBytes, MIN_STRIPED_SPANS);
     }
 
     @Override

@@ -24,6 +24,7 @@ final class NeedlesProperties {
         // Narrow ranges give duplicates, and an outlier gives a long gap.
         long hashes = 1L << random.nextInt(Needles.HASH_BITS + 1);
         int rowGroups = 1 << random.nextInt(Needles.ROW_GROUP_BITS + 1);
+        int stripes = 1 << random.nextInt(Needles.STRIPE_BITS + 1);
         NeedleList list = new NeedleList();
         TreeSet<Long> expected = new TreeSet<>();
         for (int count = random.nextInt(1500); count > 0; count--) {
@@ -31,7 +32,7 @@ final class NeedlesProperties {
                     random.nextInt(500) == 0
                             ? (1L << Needles.HASH_BITS) - 1
                             : random.nextLong(hashes);
-            long needle = Needles.of(hash, random.nextInt(rowGroups));
+            long needle = Needles.of(hash, random.nextInt(rowGroups), random.nextInt(stripes));
             list.add(needle);
             expected.add(needle);
         }

@@ -1,0 +1,37 @@
+package io.tempo.core.index.search;
+
+/**
+ * Neighbouring stripes of a row group. The rows of a large row group are divided into {@link
+ * #COUNT} equal stripes, and a needle names the one that has its value, so that a search reads only
+ * the pages of these rows.
+ *
+ * @param from the first, counted from 0
+ * @param to the one after the last
+ */
+public record Stripes(int from, int to) {
+    public static final int COUNT = 15;
+
+    /** The whole row group. */
+    public static final Stripes ALL = new Stripes(0, COUNT);
+
+    public Stripes {
+        if (from < 0 || from >= to || to > COUNT) {
+            throw new IllegalArgumentException(
+                    "expected stripes from 0 to %d, got %d to %d".formatted(COUNT, from, to));
+        }
+    }
+
+    /** The first row of these stripes in a row group of so many rows. */
+    public int fromRow(int rows) {
+        return firstRow(from, rows);
+    }
+
+    /** The row after their last. */
+    public int toRow(int rows) {
+        return firstRow(to, rows);
+    }
+
+    static int firstRow(int stripe, int rows) {
+        return (int) ((long) rows * stripe / COUNT);
+    }
+}
