@@ -39,6 +39,7 @@ record Coverage(BitSet fields, BitSet tags, BitSet values, BitSet traceIds, BitS
     }
 
     static Coverage read(PageInput in) throws IOException {
-        return new Coverage(in.readBits(), in.readBits(), in.readBits(), in.readBits(), in.readBits());
+        return new Coverage(
+                in.readBits(), in.readBits(), in.readBits(), in.readBits(), in.readBits());
     }
 }

@@ -61,7 +61,8 @@ public final class IndexSearch {
         int stripes = new ConditionMatcher(file).stripes(condition, rowGroup);
         return stripes == 0
                 ? Stripes.ALL
-                : new Stripes(Integer.numberOfTrailingZeros(stripes), NeedleList.bitLength(stripes));
+                : new Stripes(
+                        Integer.numberOfTrailingZeros(stripes), NeedleList.bitLength(stripes));
     }
 
     /** No data of a row group that is in a window lies after this time; -1 if it has none there. */

@@ -12,8 +12,8 @@ import java.util.Arrays;
 
 /**
  * Sorted needles as a Golomb-coded set (Putze, Sanders and Singler, 2007): the gaps between hashes
- * in Rice code, each followed by its row group and its stripe. An instance reads one page from its beginning, and
- * is not thread-safe.
+ * in Rice code, each followed by its row group and its stripe. An instance reads one page from its
+ * beginning, and is not thread-safe.
  */
 final class NeedlePage {
     /** Zeros at the end of a page, so that eight bytes can be read at any bit. */

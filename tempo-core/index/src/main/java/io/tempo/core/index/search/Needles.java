@@ -16,7 +16,9 @@ final class Needles {
     static final int ROW_GROUP_BITS = 16;
     static final int STRIPE_BITS = 4;
 
-    /** In place of a stripe, which is counted from 1: the value is in several, or there are none. */
+    /**
+     * In place of a stripe, which is counted from 1: the value is in several, or there are none.
+     */
     static final int ANY_STRIPE = 0;
 
     /** Greater than any needle. */

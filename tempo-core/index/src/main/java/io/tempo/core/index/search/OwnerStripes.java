@@ -3,6 +3,7 @@ package io.tempo.core.index.search;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.traceql.Intrinsic;
+
 import java.util.function.IntUnaryOperator;
 
 /**

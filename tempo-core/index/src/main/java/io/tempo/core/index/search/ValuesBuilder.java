@@ -153,7 +153,8 @@ final class ValuesBuilder implements IndexPart.Builder {
         OwnerStripes stripes = isStriped ? OwnerStripes.of(table, scope) : OwnerStripes.none();
         for (String key : table.attributeKeys(scope)) {
             AttributeEntries entries = table.attributeEntries(scope, key);
-            collector.begin(rowGroup, entries == null ? ByteStrings.EMPTY : entries.strings(), stripes);
+            collector.begin(
+                    rowGroup, entries == null ? ByteStrings.EMPTY : entries.strings(), stripes);
             if (entries != null) {
                 collector.addAll(entries);
             }

@@ -17,6 +17,10 @@ import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;
+
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,8 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
 
 /** The stripes that needles name have the rows that match, in a block's index and in a day file. */
 final class StripesProperties {
