@@ -137,10 +137,12 @@ public final class YamlDocument {
         }
         Optional<Node> root;
         try {
-            root = new Compose(settings()).composeString(text.marked());
+            root = onlyDocument(new Compose(settings()).composeAllFromString(text.marked()));
+        } catch (ConfigException e) {
+            throw e;
         } catch (MarkedYamlEngineException e) {
             Position at = e.getProblemMark().map(this::position).orElse(start);
-            throw ConfigException.of(at, "", "not valid YAML: " + e.getProblem());
+            throw ConfigException.of(at, "", "not valid YAML: " + describe(e));
         } catch (RuntimeException e) { // the library does not wrap all of its failures
             throw ConfigException.of(start, "", "not valid YAML: " + e.getMessage());
         } catch (StackOverflowError e) {
@@ -154,6 +156,44 @@ public final class YamlDocument {
             throw new ConfigException(problems);
         }
         return converted;
+    }
+
+    /** Templates leave empty documents before and after the one that counts. */
+    private Optional<Node> onlyDocument(Iterable<Node> documents) {
+        Node only = null;
+        for (Node document : documents) {
+            if (document instanceof ScalarNode s && s.isPlain() && s.getValue().isEmpty()) {
+                continue;
+            }
+            if (only != null) {
+                throw ConfigException.of(
+                        position(document),
+                        "",
+                        "a second YAML document begins here, after ---; expected only one");
+            }
+            only = document;
+        }
+        return Optional.ofNullable(only);
+    }
+
+    /** The parser's message, or advice where a value begins with a character of YAML's syntax. */
+    private String describe(MarkedYamlEngineException e) {
+        for (Optional<Mark> mark : List.of(e.getContextMark(), e.getProblemMark())) {
+            int first =
+                    mark.flatMap(
+                                    at ->
+                                            text.marked()
+                                                    .codePoints()
+                                                    .skip(at.getIndex())
+                                                    .boxed()
+                                                    .findFirst())
+                            .orElse(0);
+            if (first == '*' || first == '@' || first == '%' || first == '`') {
+                return "%1$s; a value or key that begins with %2$c needs quotes, as in '%2$c'"
+                        .formatted(e.getProblem(), first);
+            }
+        }
+        return e.getProblem();
     }
 
     private static LoadSettings settings() {
