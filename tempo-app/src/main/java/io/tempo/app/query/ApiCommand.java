@@ -9,6 +9,7 @@ import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.DisplayOptions;
 import io.tempo.app.terminal.Terminal;
+import io.tempo.app.terminal.TimeRange;
 
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -33,11 +34,10 @@ abstract class ApiCommand implements Callable<Integer> {
     @Option(names = "--json", description = "print the server's JSON response unchanged")
     private boolean json;
 
+    private TempoApi api;
+
     /** What to ask; called once. */
     abstract ApiRequest request();
-
-    /** Called before {@link #request}, for a command that has to ask the server something first. */
-    void prepare(TempoApi api) {}
 
     /** Lines for standard error after an answer was shown as text. */
     List<String> advice(JsonNode answer, TempoApi api) {
@@ -56,8 +56,8 @@ abstract class ApiCommand implements Callable<Integer> {
     public final Integer call() throws CommandFailedException {
         Terminal terminal = display.terminal();
         PrintWriter out = spec.commandLine().getOut();
-        try (TempoApi api = connection.open()) {
-            prepare(api);
+        try (TempoApi opened = connection.open()) {
+            api = opened;
             TempoApi.Answer answer = api.get(request());
             if (json) {
                 out.println(terminal.unicode() ? answer.text() : ascii(answer.text()));
@@ -72,6 +72,13 @@ abstract class ApiCommand implements Callable<Integer> {
         } finally {
             out.flush();
         }
+    }
+
+    /** For {@link #request}: the query that a text stands for, which standard error shows. */
+    final TypedQuery.Meant meant(String text, TimeRange range) {
+        TypedQuery.Meant meant = TypedQuery.interpreted(text, range, api);
+        meant.notes().forEach(this::note);
+        return meant;
     }
 
     /** The same JSON for an output that cannot show it: only texts hold other characters. */
@@ -93,8 +100,7 @@ abstract class ApiCommand implements Callable<Integer> {
         note("warning: " + message);
     }
 
-    /** One line on standard error. */
-    final void note(String line) {
+    private void note(String line) {
         spec.commandLine().getErr().println(Cells.clean(line));
     }
 

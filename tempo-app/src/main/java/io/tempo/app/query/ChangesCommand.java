@@ -63,9 +63,9 @@ final class ChangesCommand extends ApiCommand {
         TimeRange range = times.range();
         ApiRequest request =
                 new ApiRequest("api", "changes")
-                        .with("q", TypedQuery.completed(query))
+                        .with("q", meant(query, range).query())
                         .with(range)
-                        .with("baselineQ", TypedQuery.completed(baseline));
+                        .with("baselineQ", meant(baseline, range).query());
         if (baselineStart == null) {
             if (baselineEnd != null) {
                 throw wrong("--baseline-end needs --baseline-start");

@@ -44,7 +44,7 @@ final class ErrorsCommand extends ApiCommand {
         return (group == null
                         ? new ApiRequest("api", "errors")
                         : new ApiRequest("api", "errors", group))
-                .with("q", TypedQuery.completed(query))
+                .with("q", meant(query, times.range()).query())
                 .with(times.range());
     }
 

@@ -48,7 +48,7 @@ final class SearchCommand extends ApiCommand {
     private TypedQuery.Meant meant;
 
     @Override
-    void prepare(TempoApi api) {
+    ApiRequest request() {
         if (TypedQuery.isMetrics(query)) {
             throw wrong("this is a metrics query: run it with 'tempo query metrics'");
         }
@@ -58,22 +58,17 @@ final class SearchCommand extends ApiCommand {
         if (spansPerSpanSet != null && spansPerSpanSet < 1) {
             throw wrong("--spss takes a positive number: got " + spansPerSpanSet);
         }
-        meant = TypedQuery.interpreted(query, times.range(), api);
-        meant.notes().forEach(this::note);
-    }
-
-    @Override
-    List<String> advice(JsonNode answer, TempoApi api) {
-        return answer.path("traces").isEmpty() ? TypedQuery.suggestions(meant, api) : List.of();
-    }
-
-    @Override
-    ApiRequest request() {
+        meant = meant(query, times.range());
         return new ApiRequest("api", "search")
                 .with("q", DetailsHint.addedTo(meant.query()))
                 .with(meant.range())
                 .with("limit", limit)
                 .with("spss", spansPerSpanSet);
+    }
+
+    @Override
+    List<String> advice(JsonNode answer, TempoApi api) {
+        return answer.path("traces").isEmpty() ? TypedQuery.suggestions(meant, api) : List.of();
     }
 
     @Override

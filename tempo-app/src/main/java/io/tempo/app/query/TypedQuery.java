@@ -41,7 +41,7 @@ final class TypedQuery {
     /** As {@link #completed}; what is still no query is interpreted by the server. */
     static Meant interpreted(String text, TimeRange range, TempoApi api) {
         String completed = completed(text);
-        if (isValid(completed)) {
+        if (text == null || text.isBlank() || isValid(completed)) {
             return new Meant(completed, range, List.of());
         }
         JsonNode answer = ask(api, "interpret", "text", text, range);

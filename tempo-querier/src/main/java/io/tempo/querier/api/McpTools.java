@@ -2,10 +2,7 @@ package io.tempo.querier.api;
 
 import com.google.protobuf.Message;
 import com.linecorp.armeria.common.QueryParams;
-import com.linecorp.armeria.common.QueryParamsBuilder;
 
-import io.tempo.core.search.DetailsHint;
-import io.tempo.core.traceql.TraceQl;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.api.diff.TraceComparison;
@@ -32,7 +29,7 @@ final class McpTools {
     private static final String FEWER_SERIES =
             "Narrow the filter, group by fewer attributes, or add | topk(10).";
 
-    private final SearchApi search;
+    private final McpSearch search;
     private final MetricsApi metrics;
     private final TraceApi traces;
     private final TraceDiffApi differences;
@@ -41,7 +38,7 @@ final class McpTools {
     private final Clock clock;
 
     McpTools(
-            SearchApi search,
+            McpSearch search,
             MetricsApi metrics,
             TraceApi traces,
             TraceDiffApi differences,
@@ -74,7 +71,9 @@ final class McpTools {
                                 + " otherErrors without a cause were handled.",
                         List.of(
                                 Tool.Argument.required(
-                                        QUERY, "TraceQL, such as { status = error }"),
+                                        QUERY,
+                                        "TraceQL, such as { status = error }; or plain words, an"
+                                                + " order's number or a log line with a trace id"),
                                 start,
                                 end),
                         this::search));
@@ -213,24 +212,9 @@ final class McpTools {
 
     private Tool.Content search(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        String query = arguments.get(QUERY);
-        // A metrics query would find the spans that it computes from, which nobody means.
-        if (TraceQl.parse(query).isMetrics()) {
-            throw ApiException.badRequest(
-                    "this is a metrics query: use traceql-metrics-instant or"
-                            + " traceql-metrics-range");
-        }
         Instant end = time(arguments, END, clock.instant());
         Instant start = time(arguments, START, end.minus(DEFAULT_WINDOW));
-        QueryParamsBuilder parameters = QueryParams.builder().add("q", DetailsHint.addedTo(query));
-        parameters.add(START, Long.toString(start.getEpochSecond()));
-        // The window is of whole seconds, and its end is within it.
-        parameters.add(END, Long.toString(end.getEpochSecond()));
-        return json(
-                "search-results",
-                search.search(
-                        new Parameters(parameters.build()), caller, PartialAnswers.unwanted()),
-                "Narrow the query or the time range, or select fewer attributes.");
+        return search.run(arguments.get(QUERY), start, end, caller);
     }
 
     private Parameters metricsParameters(Map<String, String> arguments) throws ApiException {

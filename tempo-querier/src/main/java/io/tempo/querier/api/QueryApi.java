@@ -67,8 +67,13 @@ public final class QueryApi implements AutoCloseable {
                         ? Optional.of(
                                 new McpApi(
                                         new McpTools(
-                                                search, metrics, traces, differences, tags,
-                                                diagnosis, clock)))
+                                                new McpSearch(search, text),
+                                                metrics,
+                                                traces,
+                                                differences,
+                                                tags,
+                                                diagnosis,
+                                                clock)))
                         : Optional.empty();
         this.streaming =
                 new StreamingApi(

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /** The endpoint for language models, over HTTP, on the reference's block. */
@@ -198,6 +199,23 @@ class McpTest {
                 .isEqualTo("[\"unset\",\"ok\",\"error\"]");
         assertThat(error(use("get-attribute-values", "name", "service.name")))
                 .contains("invalid tag name");
+    }
+
+    @Test
+    void aModelSearchesForWordsAndIsToldOfKnownKeys() throws Exception {
+        JsonNode found = search("error=true");
+        assertThat(found.path("notes").toString()).contains("{ status = error }");
+        JsonNode trace = found.path("traces").path(0);
+        String words = trace.path("rootTraceName").asText().toUpperCase(Locale.ROOT) + " failed";
+        assertThat(search(words).path("traces").path(0).path("traceID"))
+                .isEqualTo(trace.path("traceID"));
+        assertThat(search("{ span.service.name != nil }").path("notes").toString())
+                .contains("Did you mean { resource.service.name != nil }?");
+    }
+
+    private static JsonNode search(String text) throws IOException, InterruptedException {
+        return content(
+                use("traceql-search", "query", text, "start", START, "end", END), "search-results");
     }
 
     @Test

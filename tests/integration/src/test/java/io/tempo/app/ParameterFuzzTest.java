@@ -228,6 +228,7 @@ class ParameterFuzzTest {
                 endpoint("/api/v2/traces/1", traceParameters),
                 endpoint("/api/search", searchParameters),
                 endpoint("/api/query/explain", searchParameters),
+                endpoint("/api/query/suggest", searchParameters),
                 endpoint("/api/errors", "q", "{}", "start", start, "end", end, "step", "60"),
                 endpoint("/api/changes", "q", "{}", "start", start, "end", end,
                         "baselineQ", "{}", "baselineStart", start, "baselineEnd", end),

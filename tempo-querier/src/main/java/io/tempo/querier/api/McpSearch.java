@@ -1,0 +1,80 @@
+package io.tempo.querier.api;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.QueryParams;
+
+import io.tempo.core.search.DetailsHint;
+import io.tempo.core.tempopb.SearchResponse;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.TraceQlException;
+import io.tempo.querier.api.mcp.Tool;
+import io.tempo.querier.frontend.Caller;
+import io.tempo.querier.frontend.PartialAnswers;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The tool {@code traceql-search}. It takes what the web UI's search field takes. */
+final class McpSearch {
+
+    private final SearchApi search;
+    private final TextApi text;
+
+    McpSearch(SearchApi search, TextApi text) {
+        this.search = search;
+        this.text = text;
+    }
+
+    Tool.Content run(String typed, Instant start, Instant end, Caller caller)
+            throws ApiException, InterruptedException {
+        // The window is of whole seconds, and its end is within it.
+        QueryParams range = range(start.getEpochSecond(), end.getEpochSecond());
+        TextApi.Interpretation meant = text.interpret(typed, new Parameters(range), caller);
+        check(meant);
+        if (meant.traceStartSeconds().isPresent()) {
+            long second = meant.traceStartSeconds().getAsLong();
+            range = range(second, second + 1);
+        }
+        QueryParams parameters =
+                range.toBuilder().add("q", DetailsHint.addedTo(meant.query())).build();
+        Reply<SearchResponse> reply =
+                search.search(new Parameters(parameters), caller, PartialAnswers.unwanted());
+        List<String> notes = new ArrayList<>(meant.notes());
+        if (!meant.query().equals(typed)) {
+            notes.addFirst("The query was " + meant.query());
+        }
+        if (reply.message().getTracesCount() == 0) {
+            TextApi.Suggestions advice = text.suggest(meant.query(), new Parameters(range), caller);
+            notes.addAll(advice.notes());
+            advice.alternatives().forEach(alternative -> notes.add(alternative.text()));
+        }
+        ObjectNode answer = JsonTrees.of(reply.message());
+        if (!notes.isEmpty()) {
+            notes.forEach(answer.putArray("notes")::add);
+        }
+        return Tool.Content.json(
+                "search-results",
+                answer,
+                "Narrow the query or the time range, or select fewer attributes.");
+    }
+
+    private static void check(TextApi.Interpretation meant) throws ApiException {
+        try {
+            // A metrics query would find the spans that it computes from, which nobody means.
+            if (TraceQl.parseAndValidate(meant.query()).isMetrics()) {
+                throw ApiException.badRequest(
+                        "this is a metrics query: use traceql-metrics-instant or"
+                                + " traceql-metrics-range");
+            }
+        } catch (TraceQlException e) {
+            String correction = meant.correction().orElseThrow(() -> e);
+            throw ApiException.badRequest(e.getMessage() + ". Did you mean " + correction + "?");
+        }
+    }
+
+    private static QueryParams range(long startSeconds, long endSeconds) {
+        return QueryParams.of(
+                "start", Long.toString(startSeconds), "end", Long.toString(endSeconds));
+    }
+}
