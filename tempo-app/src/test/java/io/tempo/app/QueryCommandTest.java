@@ -285,7 +285,7 @@ class QueryCommandTest {
     @Test
     void namesItsParts() {
         assertThat(Outcome.of("query").err())
-                .startsWith("missing subcommand: search, trace, tags, values, metrics");
+                .startsWith("missing subcommand: search, trace, errors, changes, tags, values, metrics");
         assertThat(Outcome.of("query", "--help").out()).contains("search", "trace", "tags", "metrics");
     }
 }

@@ -270,9 +270,7 @@ public final class YamlDocument {
             if (first != null) {
                 problems.add(
                         new ConfigProblem(
-                                keyAt,
-                                key,
-                                "duplicate key, first set in line " + first.line()));
+                                keyAt, key, "duplicate key, first set in line " + first.line()));
                 continue;
             }
             entries.put(
