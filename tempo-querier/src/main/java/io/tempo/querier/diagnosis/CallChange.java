@@ -5,6 +5,7 @@ import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.stream.DoubleStream;
 
 /**
  * Tests whether an operation is called more or less often per call of its parent, so that only the
@@ -20,11 +21,25 @@ final class CallChange {
 
     private CallChange() {}
 
+    /** Whether a test could find anything; those that cannot need no correction (Tarone, 1990). */
+    static boolean varies(CallNode node) {
+        return isComparable(node)
+                && DoubleStream.concat(
+                                        Arrays.stream(node.callsPerParent(CURRENT)),
+                                        Arrays.stream(node.callsPerParent(BASELINE)))
+                                .distinct()
+                                .limit(2)
+                                .count()
+                        > 1;
+    }
+
+    private static boolean isComparable(CallNode node) {
+        return !node.isRoot() && node.parent().isOnBothSides(RankTest.MIN_VALUES);
+    }
+
     /** For nodes whose parents have one operation, too. */
     static Optional<Difference> of(OperationNodes operation) {
-        OperationNodes nodes =
-                operation.where(
-                        node -> !node.isRoot() && node.parent().isOnBothSides(RankTest.MIN_VALUES));
+        OperationNodes nodes = operation.where(CallChange::isComparable);
         RankTest test = new RankTest();
         double expectedCalls = 0;
         double calls = 0;
@@ -45,7 +60,7 @@ final class CallChange {
         }
         double added = calls - expectedCalls;
         if (!RankTest.hasEnoughEvents(Math.abs(added), requests)
-                || !test.confirms(added)
+                || !test.confirms(added, nodes.tests())
                 || Math.abs(added) < MIN_CALLS * requests
                 || !Figures.differ(expectedCalls, calls, MIN_FACTOR)) {
             return Optional.empty();

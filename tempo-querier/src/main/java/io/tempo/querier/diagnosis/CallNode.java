@@ -26,12 +26,29 @@ final class CallNode {
     private final Map<Operation, CallNode> children = new LinkedHashMap<>();
     private final List<Visit> current = new ArrayList<>();
     private final List<Visit> baseline = new ArrayList<>();
+    private List<CallNode> members = List.of(this);
 
     /** The parent of a root is null. */
     CallNode(Operation operation, CallNode parent) {
         this.operation = operation;
         this.parent = parent;
         this.root = parent == null ? this : parent.root;
+    }
+
+    /** A node outside the tree with the visits of some nodes of one operation and one root. */
+    static CallNode pool(List<CallNode> nodes) {
+        CallNode pool = new CallNode(nodes.getFirst().operation, nodes.getFirst().parent);
+        pool.members = nodes;
+        for (CallNode node : nodes) {
+            pool.current.addAll(node.current);
+            pool.baseline.addAll(node.baseline);
+        }
+        return pool;
+    }
+
+    /** The nodes of the tree that this one stands for: itself, unless it is a pool. */
+    List<CallNode> members() {
+        return members;
     }
 
     Operation operation() {

@@ -9,10 +9,12 @@ import com.google.common.collect.SetMultimap;
 import io.tempo.querier.diagnosis.Difference.Kind;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Finds the differences in a call tree, and tells causes from their consequences. */
 final class Differences {
@@ -28,12 +30,13 @@ final class Differences {
     static List<Difference> in(CallTree tree) {
         List<Difference> found = new ArrayList<>();
         List<Difference> likely = new ArrayList<>();
-        for (OperationNodes nodes : grouped(tree, CallNode::operation)) {
+        for (OperationNodes nodes :
+                grouped(tree, CallNode::operation, node -> node.isOnBothSides(1))) {
             TimeChange.of(nodes).ifPresent(found::add);
             TimeChange.likely(nodes).ifPresent(likely::add);
             ErrorChange.of(nodes).ifPresent(found::add);
         }
-        for (OperationNodes nodes : grouped(tree, Differences::withParent)) {
+        for (OperationNodes nodes : grouped(tree, Differences::withParent, CallChange::varies)) {
             CallChange.of(nodes).ifPresent(found::add);
         }
         SetMultimap<String, String> neighbours = neighbours(tree);
@@ -49,12 +52,15 @@ final class Differences {
         return blamed.stream().map(one -> one.weighted(support(one, blamed))).toList();
     }
 
-    private static List<OperationNodes> grouped(CallTree tree, Function<CallNode, ?> key) {
-        return tree.nodes().stream()
-                .collect(groupingBy(key, LinkedHashMap::new, toList()))
-                .values()
-                .stream()
-                .map(nodes -> new OperationNodes(nodes, tree.currentRequests()))
+    private static List<OperationNodes> grouped(
+            CallTree tree, Function<CallNode, ?> key, Predicate<CallNode> isTested) {
+        Collection<List<CallNode>> groups =
+                tree.nodes().stream()
+                        .collect(groupingBy(key, LinkedHashMap::new, toList()))
+                        .values();
+        long tests = groups.stream().filter(nodes -> nodes.stream().anyMatch(isTested)).count();
+        return groups.stream()
+                .map(nodes -> new OperationNodes(nodes, tree.currentRequests(), (int) tests))
                 .toList();
     }
 

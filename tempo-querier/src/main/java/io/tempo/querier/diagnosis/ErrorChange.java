@@ -3,6 +3,7 @@ package io.tempo.querier.diagnosis;
 import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
+import java.util.Arrays;
 import java.util.Optional;
 
 /**
@@ -21,24 +22,30 @@ final class ErrorChange {
 
     static Optional<Difference> of(OperationNodes operation) {
         OperationNodes nodes =
-                operation.where(
-                        node ->
-                                node.root().isOnBothSides(RankTest.MIN_VALUES)
-                                        && node.requests(CURRENT) > 0);
+                operation
+                        .pooled()
+                        .where(
+                                node ->
+                                        node.root().isOnBothSides(RankTest.MIN_VALUES)
+                                                && node.requests(CURRENT) > 0);
         RankTest test = new RankTest();
         for (CallNode node : nodes.nodes()) {
-            // A new call has no baseline of its own: the requests without it did not fail there.
-            test.add(
-                    node.flags(CURRENT, Visit::isOrigin),
-                    node.requests(BASELINE) > 0
-                            ? node.flags(BASELINE, Visit::isOrigin)
-                            : new double[node.root().requests(BASELINE)]);
+            double[] current = node.flags(CURRENT, Visit::isOrigin);
+            if (node.requests(BASELINE) > 0) {
+                test.add(current, node.flags(BASELINE, Visit::isOrigin));
+            } else {
+                // A new call has no baseline of its own: compare all requests of its root.
+                CallNode root = node.root();
+                test.add(
+                        Arrays.copyOf(current, Math.max(current.length, root.requests(CURRENT))),
+                        new double[root.requests(BASELINE)]);
+            }
         }
         double before = nodes.mean(node -> node.share(BASELINE, Visit::isOrigin));
         double after = nodes.mean(node -> node.share(CURRENT, Visit::isOrigin));
         int requests = nodes.requests(CURRENT);
         if (!RankTest.hasEnoughEvents(Math.max(before, after) * requests, requests)
-                || !test.confirms(after - before)
+                || !test.confirms(after - before, nodes.tests())
                 || Math.abs(after - before) < MIN_SHARE
                 || !Figures.differ(before, after, MIN_FACTOR)) {
             return Optional.empty();
@@ -57,7 +64,7 @@ final class ErrorChange {
         return Optional.of(
                 new Difference(
                         more ? Difference.Kind.ERRORS : Difference.Kind.FEWER_ERRORS,
-                        nodes.nodes(),
+                        nodes.members(),
                         nodes.service(),
                         Figures.percent(before)
                                 + " → "

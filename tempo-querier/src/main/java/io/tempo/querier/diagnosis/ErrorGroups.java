@@ -43,7 +43,8 @@ public final class ErrorGroups {
     public static ErrorGroups find(TraceSource source, Selection selection)
             throws InterruptedException {
         Sample all = sample(source, selection, ANY_ERROR);
-        if (!all.size().sampled()) {
+        long causes = all.traces().stream().filter(t -> t.details().cause().isPresent()).count();
+        if (!all.size().sampled() || 2 * causes >= all.traces().size()) {
             return new ErrorGroups(source, selection, List.of(all));
         }
         // Failed requests get a sample of their own, or frequent handled errors would hide them.
@@ -112,7 +113,10 @@ public final class ErrorGroups {
         return new ErrorReport(
                 Math.round(failed),
                 Math.round(total) - Math.round(failed),
-                new SampleSize(traces, Math.round(total), samples.size() > 1),
+                new SampleSize(
+                        traces,
+                        Math.round(total),
+                        samples.stream().anyMatch(one -> one.size().sampled())),
                 selection.startSeconds() * 1000,
                 stepSeconds * 1000,
                 groups.stream()

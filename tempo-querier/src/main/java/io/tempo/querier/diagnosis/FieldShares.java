@@ -108,7 +108,9 @@ final class FieldShares {
         return count(place, value) >= MIN_REQUESTS
                 && others.traces.contains(place)
                 && share(place, value) - others.share(place, value) >= MIN_EXCESS
-                && new RankTest().add(flags(place, value), others.flags(place, value)).confirms(1);
+                && new RankTest()
+                        .add(flags(place, value), others.flags(place, value))
+                        .confirms(1, values.get(place).elementSet().size());
     }
 
     private ErrorImpact.Value describe(

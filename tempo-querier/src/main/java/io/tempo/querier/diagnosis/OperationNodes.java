@@ -3,8 +3,11 @@ package io.tempo.querier.diagnosis;
 import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
@@ -14,19 +17,43 @@ import java.util.function.ToDoubleFunction;
  *
  * @param nodes the one with most current requests first
  * @param allRequests the traces of the current side
+ * @param tests how many operations are tested with this one
  */
-record OperationNodes(List<CallNode> nodes, int allRequests) {
+record OperationNodes(List<CallNode> nodes, int allRequests, int tests) {
 
     OperationNodes {
         nodes = nodes.stream().sorted(Comparator.comparingInt(n -> -n.requests(CURRENT))).toList();
     }
 
     OperationNodes where(Predicate<CallNode> wanted) {
-        return new OperationNodes(nodes.stream().filter(wanted).toList(), allRequests);
+        return new OperationNodes(nodes.stream().filter(wanted).toList(), allRequests, tests);
+    }
+
+    /**
+     * Pools the nodes that only one side has, by their root. In a large system most paths are rare,
+     * and would otherwise have nothing to be compared with.
+     */
+    OperationNodes pooled() {
+        List<CallNode> strata = new ArrayList<>();
+        Map<CallNode, List<CallNode>> rare = new LinkedHashMap<>();
+        for (CallNode node : nodes) {
+            if (node.isOnBothSides(1) || node.isRoot()) {
+                strata.add(node);
+            } else {
+                rare.computeIfAbsent(node.root(), _ -> new ArrayList<>()).add(node);
+            }
+        }
+        rare.values().forEach(ofRoot -> strata.add(CallNode.pool(ofRoot)));
+        return new OperationNodes(strata, allRequests, tests);
+    }
+
+    /** The nodes of the tree, also those in pools. */
+    List<CallNode> members() {
+        return nodes.stream().flatMap(node -> node.members().stream()).toList();
     }
 
     CallNode first() {
-        return nodes.getFirst();
+        return nodes.getFirst().members().getFirst();
     }
 
     /** The time and the errors of a call belong to the service that is called. */

@@ -10,16 +10,16 @@ import java.util.Arrays;
  */
 final class RankTest {
 
-    /** Chance gives this score once in 4,000 tests, and an answer makes some hundred. */
-    private static final double SIGNIFICANT = 3.5;
-
-    /** And this one once in 20. */
+    /** Chance gives this score once in 20 tests. */
     private static final double SUGGESTIVE = 1.645;
 
     /** With fewer values on a side, or fewer rare events, the score is far from normal. */
     static final int MIN_VALUES = 3;
 
     private static final int MIN_EVENTS = 5;
+
+    /** Even few tests ask for a score of 3.5, since requests are not independent of each other. */
+    private static final int MIN_TESTS = 23;
 
     private double excess;
     private double variance;
@@ -64,9 +64,18 @@ final class RankTest {
         return variance < 1e-12 ? 0 : excess / Math.sqrt(variance);
     }
 
-    /** Whether chance does not explain a difference that has the sign of {@code direction}. */
-    boolean confirms(double direction) {
-        return score() * Math.signum(direction) >= SIGNIFICANT;
+    /**
+     * Whether chance does not explain a difference that has the sign of {@code direction}.
+     *
+     * @param tests how many such questions one answer asks
+     */
+    boolean confirms(double direction, int tests) {
+        return score() * Math.signum(direction) >= significant(tests);
+    }
+
+    /** The score that chance gives once in some dozens of answers, by Bonferroni's correction. */
+    static double significant(int tests) {
+        return Math.sqrt(2 * Math.log(20.0 * Math.max(MIN_TESTS, tests)));
     }
 
     /** Whether the values lean that way, which needs other evidence. */

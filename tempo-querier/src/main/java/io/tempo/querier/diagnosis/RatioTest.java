@@ -10,8 +10,8 @@ import java.util.Arrays;
  */
 final class RatioTest {
 
-    /** High, because durations have longer tails than the test assumes. */
-    private static final double SIGNIFICANT = 5;
+    /** Added to the usual score, because durations have longer tails than the test assumes. */
+    private static final double MARGIN = 1.5;
 
     /** The assumed variance, that of a factor of e, counts as so many values. */
     private static final double PRIOR_VALUES = 2;
@@ -41,15 +41,16 @@ final class RatioTest {
         return this;
     }
 
-    /** Whether chance does not explain a change that has the sign of {@code direction}. */
-    boolean confirms(double direction) {
+    /** As {@link RankTest#confirms}. */
+    boolean confirms(double direction, int tests) {
         double[] sorted =
                 Arrays.stream(residuals).map(r -> r * Math.signum(direction)).sorted().toArray();
         if (sorted.length < 2) {
             return false;
         }
         sorted[sorted.length - 1] = sorted[sorted.length - 2];
-        return Arrays.stream(sorted).sum() >= SIGNIFICANT * Math.sqrt(spread * squares / freedom);
+        return Arrays.stream(sorted).sum()
+                >= (RankTest.significant(tests) + MARGIN) * Math.sqrt(spread * squares / freedom);
     }
 
     private static double log(double millis) {

@@ -3,6 +3,8 @@ package io.tempo.querier.diagnosis;
 import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
+import com.google.common.primitives.Doubles;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -19,7 +21,7 @@ final class TimeChange {
 
     private static final double MIN_MILLIS = 5;
 
-    /** A call is slow if it takes this many times the baseline's median, and is above its p90. */
+    /** A call is slow if it takes this many times the median of both sides. */
     private static final double SLOW_FACTOR = 3;
 
     private static final int MIN_SLOW_CALLS = 3;
@@ -51,7 +53,7 @@ final class TimeChange {
     }
 
     private static Optional<Difference> find(OperationNodes operation, boolean needsProof) {
-        OperationNodes nodes = operation.where(node -> node.isOnBothSides(1));
+        OperationNodes nodes = operation.pooled().where(node -> node.isOnBothSides(1));
         if (nodes.requests(CURRENT) < 2) {
             return Optional.empty();
         }
@@ -72,7 +74,8 @@ final class TimeChange {
         if (!isConfirmed(ranks, after - before) || !Figures.differ(before, after, MIN_FACTOR)) {
             return Optional.empty();
         }
-        return difference(after, 1, Figures.gap(before, after), "", nodes.first().visits(CURRENT));
+        return difference(
+                after, 1, Figures.gap(before, after), "", nodes.nodes().getFirst().visits(CURRENT));
     }
 
     private Optional<Difference> ofSlowCalls() {
@@ -80,11 +83,9 @@ final class TimeChange {
         List<Visit> slow = new ArrayList<>();
         double expected = 0;
         for (CallNode node : nodes.nodes()) {
-            double[] baseline = times(node, BASELINE);
-            double limit =
-                    Math.max(
-                            SLOW_FACTOR * Figures.median(baseline),
-                            Figures.quantile(baseline, 0.9));
+            // A limit that was taken from the baseline alone would favour it.
+            double[] both = Doubles.concat(times(node, BASELINE), times(node, CURRENT));
+            double limit = SLOW_FACTOR * Figures.median(both);
             Predicate<Visit> isSlow = visit -> visit.selfMillisPerCall() > limit;
             test.add(node.flags(CURRENT, isSlow), node.flags(BASELINE, isSlow));
             expected += node.share(BASELINE, isSlow) * node.requests(CURRENT);
@@ -108,8 +109,9 @@ final class TimeChange {
 
     /** Ranks alone cannot confirm a change of a few calls, however large it is. */
     private boolean isConfirmed(RankTest test, double direction) {
-        return test.confirms(direction)
-                || (test.suggests(direction) && (!needsProof || ratios.confirms(direction)));
+        return test.confirms(direction, nodes.tests())
+                || (test.suggests(direction)
+                        && (!needsProof || ratios.confirms(direction, nodes.tests())));
     }
 
     /**
@@ -131,7 +133,7 @@ final class TimeChange {
         return Optional.of(
                 new Difference(
                         delta > 0 ? Difference.Kind.SLOWER : Difference.Kind.FASTER,
-                        nodes.nodes(),
+                        nodes.members(),
                         nodes.service(),
                         Figures.duration(before) + " → " + Figures.duration(after) + where() + when,
                         before,

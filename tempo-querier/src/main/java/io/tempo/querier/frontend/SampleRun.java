@@ -22,7 +22,7 @@ final class SampleRun {
     /** The first round reads about so much, and at least so many row groups. */
     private static final long FIRST_BYTES = 32 << 20;
 
-    private static final int FIRST_ROW_GROUPS = 12;
+    private static final int FIRST_ROW_GROUPS = 8;
     private static final int GROWTH = 4;
 
     /** Multiples of the golden ratio spread the row groups of a block evenly. */

@@ -106,6 +106,24 @@ class ChangesTest {
     }
 
     @Test
+    void pathsThatAreAllRareAreComparedTogether() throws Exception {
+        assertThat(findings(rarePaths(10))).isEmpty();
+        assertThat(findings(rarePaths(100))).containsExactly("db | db serve: 10 ms → 100 ms");
+    }
+
+    /** Each request reaches the database on a path of its own, and a tenth of them fail there. */
+    private static SpanSource rarePaths(double millisNow) {
+        SpanSource source = new SpanSource();
+        for (int i = 0; i < 400; i++) {
+            boolean isNow = i >= 200;
+            Call query = server("db", isNow ? millisNow : 10).failing(i % 10 == 0 ? "busy" : "");
+            Call step = server("web", 1, query).named("step " + i);
+            source.add((isNow ? NOW : BEFORE) + i % 60, 1, server("web", 5, step));
+        }
+        return source;
+    }
+
+    @Test
     void muchMoreTrafficIsAFinding() throws Exception {
         assertThat(findings(usual(30).add(NOW, 300, page(5, 1, 1, 1))))
                 .containsExactly("web | web serve: 31 → 301 requests a minute");

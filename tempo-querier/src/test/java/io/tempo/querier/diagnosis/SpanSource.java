@@ -52,6 +52,10 @@ final class SpanSource implements TraceSource {
                     service, "GET", SpanKind.SPAN_KIND_CLIENT, selfMillis, "", List.of(server));
         }
 
+        Call named(String other) {
+            return new Call(service, other, kind, selfMillis, error, children);
+        }
+
         Call failing(String message) {
             return new Call(service, name, kind, selfMillis, message, children);
         }
