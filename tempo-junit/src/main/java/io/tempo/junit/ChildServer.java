@@ -3,6 +3,7 @@ package io.tempo.junit;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -11,22 +12,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Properties;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The embedded {@code tempo.jar} in a child process, on free ports and in a temporary folder. */
 final class ChildServer {
 
     private static final long START_SECONDS = 120;
-
-    /** The lines that the server prints once it is ready. */
-    private static final Pattern ADDRESSES =
-            Pattern.compile(
-                    "look at traces +(\\S+).*?send spans to +(\\S+) \\(OTLP/HTTP\\) or (\\S+)"
-                            + " \\(OTLP/gRPC\\)",
-                    Pattern.DOTALL);
 
     private static Connection shared;
     private static String failure;
@@ -57,6 +50,7 @@ final class ChildServer {
                         (jar == null ? unpack() : Path.of(jar).toAbsolutePath()).toString(),
                         "-server.http-listen-port=0",
                         "-server.grpc-listen-port=0",
+                        "-server.addresses-file=" + addressesFile(),
                         "-distributor.receivers.otlp.http.endpoint=localhost:"
                                 + System.getProperty("tempo.otlp.http.port", "0"),
                         "-distributor.receivers.otlp.grpc.endpoint=localhost:"
@@ -127,12 +121,13 @@ final class ChildServer {
         try {
             while (!process.waitFor(50, TimeUnit.MILLISECONDS)
                     && System.nanoTime() - began < TimeUnit.SECONDS.toNanos(START_SECONDS)) {
-                Matcher addresses = ADDRESSES.matcher(output());
-                if (addresses.find()) {
+                if (Files.exists(addressesFile())) {
+                    Properties addresses = new Properties();
+                    addresses.load(new StringReader(Files.readString(addressesFile())));
                     return new Connection(
-                            URI.create(addresses.group(1)),
-                            URI.create(addresses.group(2)),
-                            URI.create("http://" + addresses.group(3)));
+                            URI.create(addresses.getProperty("api")),
+                            URI.create(addresses.getProperty("otlp.http")),
+                            URI.create(addresses.getProperty("otlp.grpc")));
                 }
             }
         } catch (InterruptedException e) {
@@ -158,6 +153,10 @@ final class ChildServer {
         } catch (IOException | UncheckedIOException gone) {
             // It was deleted after a failed start.
         }
+    }
+
+    private Path addressesFile() {
+        return folder.resolve("addresses");
     }
 
     private Path log() {

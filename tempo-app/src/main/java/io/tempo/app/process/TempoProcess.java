@@ -11,6 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -81,6 +82,14 @@ public final class TempoProcess implements AutoCloseable {
     /** Whoever starts the process can also stop it from now on: it may be ready. */
     public void started() {
         shell.started();
+        String file = shell.config().server().addressesFile();
+        try {
+            if (!file.isEmpty()) {
+                Addresses.of(shell.config(), this).write(Path.of(file));
+            }
+        } catch (IOException e) {
+            shell.endsWith("server", CompletableFuture.completedFuture(e.getMessage()));
+        }
         log.info(
                 "tempo {}, target {}, has started in {} ms",
                 BuildInfo.current().version(),
@@ -90,7 +99,7 @@ public final class TempoProcess implements AutoCloseable {
 
     /** The addresses that it listens on, and the location of its data, one a line. */
     public List<String> addresses() {
-        List<String> lines = new ArrayList<>(Addresses.of(shell.config(), this));
+        List<String> lines = new ArrayList<>(Addresses.of(shell.config(), this).lines(shell.config().target()));
         lines.addAll(composition.addresses(shell));
         return lines;
     }

@@ -12,6 +12,7 @@ import java.util.List;
  * @param httpListenConnLimit 0 for no limit
  * @param grpcListenAddress "" for all interfaces
  * @param allowedHosts names of the server besides the local ones
+ * @param addressesFile to which the process writes its addresses; "" for none
  * @param tlsCipherSuites Go's names; empty for the defaults
  * @param tlsMinVersion {@code VersionTLS12} or the like; "" for the default
  * @param grpcServerMaxRecvMsgSize bytes
@@ -25,6 +26,7 @@ public record ServerConfig(
         int grpcListenPort,
         int grpcListenConnLimit,
         List<String> allowedHosts,
+        String addressesFile,
         List<String> tlsCipherSuites,
         String tlsMinVersion,
         ListenerTlsConfig httpTlsConfig,
@@ -53,6 +55,7 @@ public record ServerConfig(
                 s.integer("grpc_listen_port"),
                 s.integer("grpc_listen_conn_limit"),
                 s.texts("allowed_hosts"),
+                s.text("addresses_file"),
                 s.texts("tls_cipher_suites"),
                 s.text("tls_min_version"),
                 ListenerTlsConfig.of(s.section("http_tls_config")),
