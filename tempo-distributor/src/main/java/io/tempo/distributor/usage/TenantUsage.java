@@ -1,5 +1,8 @@
 package io.tempo.distributor.usage;
 
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.otlp.AttributeKeys;
@@ -176,22 +179,21 @@ final class TenantUsage {
         return series.isEmpty();
     }
 
-    /** Appends the series in the text format of Prometheus. */
-    synchronized void appendTo(StringBuilder page, String metric, TenantId tenant) {
+    /** Adds the series to a counter. */
+    synchronized void addTo(CounterSnapshot.Builder counter, TenantId tenant) {
         series.forEach(
-                (values, counted) -> {
-                    page.append(metric).append('{');
-                    for (int i = 0; i < labels.size(); i++) {
-                        String escaped =
-                                values.get(i)
-                                        .replace("\\", "\\\\")
-                                        .replace("\"", "\\\"")
-                                        .replace("\n", "\\n");
-                        page.append(labels.get(i)).append("=\"").append(escaped).append("\",");
-                    }
-                    page.append("tenant=\"").append(tenant.value());
-                    page.append("\",tracker=\"cost-attribution\"} ").append(counted.bytes);
-                    page.append('\n');
-                });
+                (values, counted) ->
+                        counter.dataPoint(
+                                CounterDataPointSnapshot.builder()
+                                        .labels(
+                                                Labels.of(labels, values)
+                                                        .merge(
+                                                                Labels.of(
+                                                                        "tenant",
+                                                                        tenant.value(),
+                                                                        "tracker",
+                                                                        "cost-attribution")))
+                                        .value((double) counted.bytes)
+                                        .build()));
     }
 }

@@ -2,6 +2,10 @@ package io.tempo.distributor.usage;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.prometheus.metrics.model.registry.Collector;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.tempo.core.config.DistributorConfig;
 import io.tempo.core.config.Limits;
 import io.tempo.core.ingest.IngestBackpressureException;
@@ -25,7 +29,7 @@ import java.util.function.Predicate;
  */
 public final class UsageTracker implements SpanSink {
 
-    private static final String METRIC = "tempo_usage_tracker_bytes_received_total";
+    private static final String METRIC = "tempo_usage_tracker_bytes_received";
     private static final long SWEEP_MILLIS = 60_000;
 
     private final SpanSink sink;
@@ -106,13 +110,15 @@ public final class UsageTracker implements SpanSink {
     /** The series of some tenants in the text format of Prometheus. */
     public String page(Predicate<TenantId> shown) {
         sweep(clock.millis());
-        StringBuilder page = new StringBuilder("# TYPE " + METRIC + " counter\n");
+        CounterSnapshot.Builder counter = CounterSnapshot.builder().name(METRIC);
         tenants.forEach(
                 (tenant, usage) -> {
                     if (shown.test(tenant)) {
-                        usage.appendTo(page, METRIC, tenant);
+                        usage.addTo(counter, tenant);
                     }
                 });
-        return page.toString();
+        PrometheusMeterRegistry page = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        page.getPrometheusRegistry().register((Collector) counter::build);
+        return page.scrape();
     }
 }
