@@ -18,6 +18,10 @@
   <!-- Nothing here may reach a user's class path. -->
   <dependencies>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>provided</scope></dependency>
+    <!-- For the seed of random tests. -->
+    <dependency>
+      <groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope>
+    </dependency>
     <!-- Only so that tempo.jar is built first. -->
     <dependency>
       <groupId>io.tempo</groupId><artifactId>tempo-app</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>

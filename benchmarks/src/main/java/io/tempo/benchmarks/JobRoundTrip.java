@@ -46,6 +46,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -192,7 +193,7 @@ final class JobRoundTrip {
         QueryFrontend frontend =
                 new QueryFrontend(
                         new RecentSource.Partitions(
-                                () -> PartitionOwnership.withoutOwners(PARTITIONS)),
+                                () -> new PartitionOwnership(Collections.nCopies(PARTITIONS, List.of()))),
                         blocks,
                         new IndexStore(store, 1 << 24),
                         queue,

@@ -1,9 +1,9 @@
 package io.tempo.benchmarks;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceResponse;
+import io.tempo.core.json.Json;
 import io.tempo.core.load.LoadRequest;
 
 import java.io.IOException;
@@ -27,7 +27,6 @@ final class ServerApi implements AutoCloseable {
     private static final String PROBE_TENANT = "single-tenant";
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int MAX_TRIES = 120;
 
     static {
@@ -122,7 +121,7 @@ final class ServerApi implements AutoCloseable {
         if (partial.isPresent()) {
             throw new IOException("partial answer for " + uri + ": " + partial.get());
         }
-        return MAPPER.readTree(response.body());
+        return Json.MAPPER.readTree(response.body());
     }
 
     /** How many spans a tenant has in a time range. */

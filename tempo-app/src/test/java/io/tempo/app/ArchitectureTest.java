@@ -1,8 +1,10 @@
 package io.tempo.app;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
@@ -240,6 +242,15 @@ class ArchitectureTest {
                 .resideInAPackage("io.tempo.launcher..")
                 .should()
                 .onlyDependOnClassesThat(resideInAnyPackage("io.tempo.launcher..", "java.."))
+                .check(MainClasses.ALL);
+    }
+
+    /** A scheduled executor ends a task silently at its first exception. */
+    @Test
+    void periodicWorkRunsInAPeriodicTask() {
+        noClasses()
+                .should()
+                .callMethodWhere(target(nameMatching("schedule(WithFixedDelay|AtFixedRate)")))
                 .check(MainClasses.ALL);
     }
 

@@ -17,6 +17,7 @@ import io.tempo.core.otlp.OtlpJsonWriter;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
 import io.tempo.distributor.format.TraceFile;
@@ -117,9 +118,6 @@ public final class FileConversion implements HttpService {
 
     private static HttpResponse refuse(Throwable failure) {
         RequestException refusal = RequestException.of(failure, log);
-        return HttpResponse.of(
-                HttpStatus.valueOf(refusal.httpStatus()),
-                MediaType.PLAIN_TEXT_UTF_8,
-                refusal.getMessage() + "\n");
+        return PlainText.line(HttpStatus.valueOf(refusal.httpStatus()), refusal.getMessage());
     }
 }

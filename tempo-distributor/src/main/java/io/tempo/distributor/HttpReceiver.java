@@ -6,7 +6,6 @@ import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
@@ -16,6 +15,7 @@ import io.tempo.core.config.ReceiversConfig;
 import io.tempo.core.server.Admission;
 import io.tempo.core.server.BodyDecoder;
 import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Timeouts;
@@ -66,7 +66,7 @@ final class HttpReceiver implements HttpService {
     @Override
     public HttpResponse serve(ServiceRequestContext ctx, HttpRequest request) {
         if (request.method() != HttpMethod.POST) {
-            return refuse(
+            return PlainText.of(
                     HttpStatus.METHOD_NOT_ALLOWED,
                     "spans are sent by POST, not " + request.method());
         }
@@ -76,7 +76,7 @@ final class HttpReceiver implements HttpService {
                     formats.stream()
                             .map(ReceiverSpec.HttpFormat::mediaType)
                             .collect(Collectors.joining(" or "));
-            return refuse(
+            return PlainText.of(
                     HttpStatus.UNSUPPORTED_MEDIA_TYPE,
                     "unsupported Content-Type " + request.contentType() + ": expected " + known);
         }
@@ -126,10 +126,6 @@ final class HttpReceiver implements HttpService {
         } catch (RequestException e) {
             throw new CompletionException(e);
         }
-    }
-
-    private static HttpResponse refuse(HttpStatus status, String why) {
-        return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, why);
     }
 
     static HttpResponse refuse(Throwable failure, WireFormat format) {

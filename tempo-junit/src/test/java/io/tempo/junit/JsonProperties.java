@@ -22,7 +22,7 @@ final class JsonProperties {
         return "{\"a\": [\"%s\\n\\\"\", %d, null, {}], \"b\" : true}".formatted(escaped, number);
     }
 
-    @Property(seed = "1", tries = 200)
+    @Property(tries = 200)
     void readsWhatWasWritten(@ForAll String text, @ForAll long number) {
         Json json = Json.parse(document(text, number));
         assertThat(json.get("a").items()).hasSize(4);
@@ -32,7 +32,7 @@ final class JsonProperties {
         assertThat(json.get("c").get("d").exists()).isFalse();
     }
 
-    @Property(seed = "1", tries = 200)
+    @Property(tries = 200)
     void refusesACutDocument(@ForAll String text, @ForAll int cut) {
         String whole = document(text, 1);
         assertThatThrownBy(() -> Json.parse(whole.substring(0, Math.floorMod(cut, whole.length()))))

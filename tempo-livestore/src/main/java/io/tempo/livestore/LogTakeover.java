@@ -1,7 +1,6 @@
 package io.tempo.livestore;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
@@ -12,6 +11,7 @@ import io.tempo.core.block.DedicatedColumnChoice;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.files.FileTrees;
+import io.tempo.core.json.Json;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.OtlpException;
@@ -65,7 +65,6 @@ import java.util.stream.Collectors;
  */
 final class LogTakeover {
     private static final Logger LOG = LoggerFactory.getLogger(LogTakeover.class);
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int SMALL_SEGMENT_BYTES = 1 << 20;
 
     /** Downloads may take this fraction (1/n) of the live store's memory. */
@@ -96,15 +95,15 @@ final class LogTakeover {
     record Result(List<BlockMeta> blocks, Set<String> lost) {
 
         byte[] encode() throws IOException {
-            ObjectNode json = JSON.createObjectNode();
+            ObjectNode json = Json.MAPPER.createObjectNode();
             ArrayNode metas = json.putArray("blocks");
             blocks.forEach(meta -> metas.add(BlockMetaJson.toJsonNode(meta)));
             lost.forEach(json.putArray("lost")::add);
-            return JSON.writeValueAsBytes(json);
+            return Json.MAPPER.writeValueAsBytes(json);
         }
 
         static Result decode(byte[] content, String key) throws IOException {
-            JsonNode json = JSON.readTree(content);
+            JsonNode json = Json.MAPPER.readTree(content);
             if (!json.path("blocks").isArray()) {
                 throw new IOException(key + " is damaged: expected a list named blocks");
             }

@@ -2,13 +2,13 @@ package io.tempo.app.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.Status;
 
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.core.json.Json;
 import io.tempo.core.model.GoDuration;
 
 import java.net.ConnectException;
@@ -79,7 +79,7 @@ public final class TempoApi implements AutoCloseable {
          */
         public JsonNode json() throws CommandFailedException {
             try {
-                JsonNode json = new JsonMapper().readTree(text);
+                JsonNode json = Json.MAPPER.readTree(text);
                 if (json.isObject()) {
                     return json;
                 }

@@ -3,6 +3,7 @@ package io.tempo.app.process;
 import io.tempo.app.peers.SecondWriterCheck;
 import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
+import io.tempo.backend.worker.BackendWorker;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageConfig;
 import io.tempo.core.ingest.RecentRequests;
@@ -61,7 +62,6 @@ final class AllInOne implements Composition {
                         ? new PeerParts(shell, settings, backend, poller, requests)
                         : new SingleProcessParts(shell, settings, backend, requests);
         scheduler = BackendParts.scheduler(shell, store, blocks, poller, recent.recentSpans());
-        scheduler.start();
         if (!peers) {
             shell.serving(
                     "second-writer-check",
@@ -72,13 +72,13 @@ final class AllInOne implements Composition {
                             shell.metrics()));
         }
         // The next start does what the worker has begun: this end must not wait for it.
-        shell.intake(
-                        "backend-worker",
-                        BackendParts.worker(shell, store, scheduler, Duration.ZERO))
-                .start();
-        DownscaleHooks.add(shell);
+        BackendWorker worker = BackendParts.worker(shell, store, scheduler, Duration.ZERO);
+        shell.intake("backend-worker", worker);
+        shell.addDownscaleHooks();
         intake = new Intake(shell);
         shell.listen();
+        scheduler.start();
+        worker.start();
         intake.start(recent.start(), recent::distributors);
     }
 

@@ -22,7 +22,7 @@ final class BlockBuilderProcess implements Composition {
                         shell.clock(),
                         shell.metrics());
         shell.intake("block-builder", builder, builder::unreadyReason);
-        shell.page(new PartitionPages(shell).builder(builder));
+        shell.page(shell.partitionPages().builder(builder));
         shell.listen();
         shell.endsWith("block-builder", builder.failure());
         builder.start();

@@ -19,7 +19,7 @@ final class DistributorProcess implements Composition {
     public void start(Shell shell) throws IOException {
         KafkaSpanSink sink = new KafkaSpanSink(shell.config().ingest().kafka(), shell.metrics());
         shell.intake("span-log", sink, () -> Optional.ofNullable(sink.unreadyReason()));
-        shell.page(new PartitionPages(shell).written(sink));
+        shell.page(shell.partitionPages().written(sink));
         intake = new Intake(shell);
         shell.listen();
         intake.start(sink, distributors(shell));

@@ -1,5 +1,6 @@
 package io.tempo.app.process;
 
+import io.tempo.app.status.SeriesPage;
 import io.tempo.core.config.MetricsGeneratorConfig;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.overrides.Overrides;
@@ -60,7 +61,7 @@ final class GeneratorPart {
         shell.http()
                 .route()
                 .get(SeriesPage.PATH)
-                .build(Access.READ.apply(new SeriesPage(shell, generator)));
+                .build(Access.READ.apply(new SeriesPage(overrides, generator)));
         generator.start();
         return generator;
     }

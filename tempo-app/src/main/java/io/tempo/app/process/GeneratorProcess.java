@@ -15,7 +15,7 @@ final class GeneratorProcess implements Composition {
         MetricsGenerator generator = GeneratorPart.start(shell);
         LogReader reader = new LogReader(shell.config(), generator, shell.clock(), shell.metrics());
         shell.intake("span-log", reader, reader::unreadyReason);
-        shell.page(new PartitionPages(shell).read(reader::unreadyReason));
+        shell.page(shell.partitionPages().read(reader::unreadyReason));
         shell.listen();
         shell.endsWith("span-log", reader.failure());
         reader.start();

@@ -144,32 +144,36 @@ final class Listeners implements AutoCloseable {
         return time.compareTo(FOREVER) > 0 ? Duration.ZERO : time;
     }
 
-    /** The HTTP server, to add routes to before {@link #open}. */
+    /** The HTTP server, to add routes to before it listens. */
     ServerBuilder http() {
         return http;
     }
 
-    /** The internal server, if enabled, to add routes to before {@link #open}. */
+    /** The internal server, if enabled, to add routes to before it listens. */
     Optional<ServerBuilder> internal() {
         return internal;
     }
 
-    /** The gRPC server, to add services to before {@link #open}. */
+    /** The gRPC server, to add services to before it listens. */
     ServerBuilder grpc() {
         return grpc;
     }
 
     /**
-     * Starts to listen.
+     * Starts to listen for HTTP.
      *
      * @throws IOException naming a port that is taken
      */
-    void open() throws IOException {
+    void openHttp() throws IOException {
         httpPort = open(http);
-        grpcPort = open(grpc);
         if (internal.isPresent()) {
             open(internal.get());
         }
+    }
+
+    /** As {@link #openHttp}, for gRPC. */
+    void openGrpc() throws IOException {
+        grpcPort = open(grpc);
     }
 
     private int open(ServerBuilder builder) throws IOException {

@@ -1,5 +1,6 @@
 package io.tempo.app.process;
 
+import io.tempo.app.status.PartitionPages;
 import io.tempo.core.config.Config;
 import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.livestore.kafka.AdvertisedAddress;
@@ -53,10 +54,10 @@ final class LiveStoreProcess implements Composition {
                                 config.server().grpcServerMaxSendMsgSize()));
         shell.serving("live-store-queries", server);
         shell.grpc(server::register);
-        PartitionPages pages = new PartitionPages(shell);
+        PartitionPages pages = shell.partitionPages();
         shell.page(pages.liveStore(store));
         shell.page(pages.liveStores());
-        store.leaveGroupIf(DownscaleHooks.add(shell)::isPrepared);
+        store.leaveGroupIf(shell.addDownscaleHooks()::isPrepared);
         shell.listen();
         shell.intake("live-store", store, store::unreadyReason);
         store.start();

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.config.Config;
@@ -25,6 +24,7 @@ import io.tempo.core.overrides.stored.OverridesStore;
 import io.tempo.core.overrides.stored.StoredOverrides;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.AdminRoutes;
+import io.tempo.core.server.PlainText;
 import io.tempo.core.server.StatusPage;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.metricsgen.processor.ProcessorSettings;
@@ -66,7 +66,7 @@ final class OverridesPart {
      * Loads the stored overrides and adds the routes; call before any other part starts.
      *
      * @param defaults {@code overrides.defaults} by key
-     * @throws IOException if their store cannot be opened or listed
+     * @throws IOException if their store cannot be opened
      */
     static void add(Shell shell, Section defaults) throws IOException {
         OverridesPart part =
@@ -118,7 +118,8 @@ final class OverridesPart {
                         shell.tenants().overrides(),
                         defaults,
                         shell.metrics());
-        shell.serving("user-configurable-overrides", stored).start(settings.pollInterval());
+        shell.serving("user-configurable-overrides", stored);
+        shell.onStart("reading the stored overrides", () -> stored.start(settings.pollInterval()));
         if (config.target() == Target.ALL || config.target() == Target.QUERY_FRONTEND) {
             new OverridesApi(stored, settings.api(), limits -> checkNames(config, limits))
                     .register(shell.http(), config.httpApiPrefix());
@@ -178,8 +179,7 @@ final class OverridesPart {
         try {
             tenant = new TenantId(ctx.pathParam("tenant"));
         } catch (IllegalArgumentException e) {
-            return HttpResponse.of(
-                    HttpStatus.BAD_REQUEST, MediaType.PLAIN_TEXT_UTF_8, e.getMessage() + "\n");
+            return PlainText.line(HttpStatus.BAD_REQUEST, e.getMessage());
         }
         Optional<Section> entry = overrides.runtimeEntry(tenant);
         String source = "";

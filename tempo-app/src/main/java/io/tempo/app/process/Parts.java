@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The parts of a process that have been started, in the order in which they stop: first what takes
@@ -31,6 +32,13 @@ final class Parts implements AutoCloseable {
     /** Adds a part that others need until they have stopped. */
     synchronized void serving(Readiness.Service service, AutoCloseable part) {
         serving.push(new Part(service, part));
+    }
+
+    /** The names in the order of stopping. */
+    synchronized List<String> names() {
+        return Stream.concat(intake.stream(), serving.stream())
+                .map(part -> part.service().name())
+                .toList();
     }
 
     /** Stops all, whatever becomes of one of them. */

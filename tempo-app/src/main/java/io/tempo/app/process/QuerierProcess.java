@@ -1,5 +1,7 @@
 package io.tempo.app.process;
 
+import io.tempo.app.status.PartitionPages;
+import io.tempo.app.status.RingMetrics;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.ingest.kafka.PartitionOwners;
@@ -29,7 +31,7 @@ final class QuerierProcess implements Composition {
                 new Querier(StoredBlocks.open(shell), liveStores)
                         .with(shell.memory().tables());
         RingMetrics.bind(owners, shell.metrics());
-        PartitionPages pages = new PartitionPages(shell);
+        PartitionPages pages = shell.partitionPages();
         shell.page(pages.owners(owners));
         shell.page(pages.liveStores(owners));
         shell.listen();

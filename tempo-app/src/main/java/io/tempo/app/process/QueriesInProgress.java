@@ -3,11 +3,12 @@ package io.tempo.app.process;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
+
+import io.tempo.core.server.PlainText;
 
 import java.time.Duration;
 import java.util.concurrent.locks.Condition;
@@ -63,9 +64,8 @@ final class QueriesInProgress implements DecoratingHttpServiceFunction, AutoClos
     public HttpResponse serve(HttpService query, ServiceRequestContext ctx, HttpRequest request)
             throws Exception {
         if (!begin()) {
-            return HttpResponse.of(
+            return PlainText.of(
                     HttpStatus.SERVICE_UNAVAILABLE,
-                    MediaType.PLAIN_TEXT_UTF_8,
                     "the server is shutting down; retry on another instance");
         }
         ctx.log().whenComplete().thenRun(this::end);

@@ -1,5 +1,7 @@
 package io.tempo.app.process;
 
+import io.tempo.app.status.PartitionPages;
+import io.tempo.app.status.RingMetrics;
 import io.tempo.backend.redaction.RedactionApi;
 import io.tempo.backend.redaction.Redactions;
 import io.tempo.backend.scheduler.BackendScheduler;
@@ -49,7 +51,7 @@ final class QueryFrontendProcess implements Composition {
         new RedactionApi(Redactions.of(state, store.objects(), shell.clock()))
                 .register(shell.http(), config.httpApiPrefix());
         RingMetrics.bind(owners, shell.metrics());
-        PartitionPages pages = new PartitionPages(shell);
+        PartitionPages pages = shell.partitionPages();
         shell.page(pages.owners(owners));
         shell.page(pages.liveStores(owners));
         shell.listen();

@@ -9,6 +9,12 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.core.metrics.Info;
+import io.tempo.app.status.DownscaleHooks;
+import io.tempo.app.status.GrpcHealth;
+import io.tempo.app.status.LimitMetrics;
+import io.tempo.app.status.PartitionPages;
+import io.tempo.app.status.StatusPages;
+import io.tempo.app.status.TenantLabelLimit;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.LoadedConfig;
@@ -58,6 +64,8 @@ final class Shell implements AutoCloseable {
     private final Gate gate;
     private final Listeners listeners;
     private final Readiness.Service server;
+    private final Startup startup;
+    private boolean listening;
     private IndexStore indexes;
 
     /**
@@ -71,7 +79,7 @@ final class Shell implements AutoCloseable {
         long heap = Runtime.getRuntime().maxMemory();
         int labelledTenants = TenantLabelLimit.forHeap(heap);
         // Filters must be added before the first meter.
-        metrics.config().meterFilter(new TenantLabelLimit(labelledTenants));
+        TenantLabelLimit.install(metrics, labelledTenants);
         memory = new HeapBudgets(config.target(), config.multitenancyEnabled(), heap, metrics);
         Security security = new Security(config, clock, metrics);
         gate = security.gate();
@@ -96,6 +104,7 @@ final class Shell implements AutoCloseable {
                         loaded.positions().containsKey(TenantSettings.TRACE_LIMIT),
                         loaded.zeroConfig());
         server = readiness.service("server");
+        startup = new Startup(readiness);
     }
 
     private void bindMetrics() {
@@ -192,13 +201,26 @@ final class Shell implements AutoCloseable {
         return service;
     }
 
+    /** Adds the routes that prepare a downscale; before {@link #listen}. */
+    DownscaleHooks addDownscaleHooks() {
+        DownscaleHooks hooks = new DownscaleHooks(config().liveStore().shutdownMarkerDir());
+        hooks.register(http());
+        return serving("downscale-hooks", hooks);
+    }
+
+    PartitionPages partitionPages() {
+        return new PartitionPages(config().ingest().kafka(), clock);
+    }
+
     /** Adds a page for operators; before {@link #listen}. */
     void page(StatusPage page) {
+        requireNotListening();
         pages.add(page);
     }
 
     /** The HTTP server, to add routes to; before {@link #listen}. */
     ServerBuilder http() {
+        requireNotListening();
         return listeners.http();
     }
 
@@ -207,6 +229,7 @@ final class Shell implements AutoCloseable {
      * stream_over_http_enabled}; before {@link #listen}.
      */
     void grpc(Consumer<ServerBuilder> service) {
+        requireNotListening();
         service.accept(listeners.grpc());
         if (config().streamOverHttpEnabled()) {
             service.accept(listeners.http());
@@ -214,9 +237,25 @@ final class Shell implements AutoCloseable {
     }
 
     /**
-     * Adds what every process serves, and starts to listen.
+     * Adds a step of the start that may take long; before {@link #listen}, which runs it.
      *
-     * @throws IOException naming a port that is taken
+     * @param activity what {@code /ready} says meanwhile: "reading the list of blocks"
+     */
+    void onStart(String activity, Startup.Step step) {
+        requireNotListening();
+        startup.add(activity, step);
+    }
+
+    private void requireNotListening() {
+        if (listening) {
+            throw new IllegalStateException("routes, pages and steps must be added before listen()");
+        }
+    }
+
+    /**
+     * Adds what every process serves, starts to listen, and runs the steps of {@link #onStart}.
+     *
+     * @throws IOException naming a port that is taken, or from a step
      */
     void listen() throws IOException {
         AdminRoutes admin =
@@ -228,8 +267,14 @@ final class Shell implements AutoCloseable {
             Security.refuseRedactions(listeners.http(), config().httpApiPrefix());
             Security.refuseRedactions(listeners.grpc(), config().httpApiPrefix());
         }
+        http().decorator(startup);
+        listening = true;
         parts.serving(server, listeners);
-        listeners.open();
+        memory.start();
+        listeners.openHttp();
+        startup.run();
+        // Only now: other processes take a refused connection to mean that nothing was stored.
+        listeners.openGrpc();
     }
 
     /** From now on the process is ready unless a part is not. */
@@ -259,6 +304,11 @@ final class Shell implements AutoCloseable {
     /** Completed with what made a part fail, in one line, once one has. */
     CompletableFuture<String> failure() {
         return failure;
+    }
+
+    /** The names of the parts, in the order in which {@link #close} stops them. */
+    List<String> stopOrder() {
+        return parts.names();
     }
 
     int httpPort() {

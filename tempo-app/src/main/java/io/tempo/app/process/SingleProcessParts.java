@@ -20,7 +20,7 @@ final class SingleProcessParts implements RecentParts {
     private final SpanSink sink;
     private final RecentRequests requests;
 
-    /** Adds the parts to the shell, before it listens, and starts the live store. */
+    /** Adds the parts to the shell, before it listens. */
     SingleProcessParts(
             Shell shell,
             LiveStoreSettings settings,
@@ -51,7 +51,7 @@ final class SingleProcessParts implements RecentParts {
                 metrics);
         shell.intake("live-store", liveStore, liveStore::unreadyReason);
         sink = GeneratorPart.tap(shell, liveStore, "");
-        liveStore.start();
+        shell.onStart("recovering the live-store's folder", liveStore::start);
     }
 
     @Override

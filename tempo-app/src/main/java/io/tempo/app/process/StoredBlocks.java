@@ -67,7 +67,7 @@ final class StoredBlocks {
                         tenant -> builds.getAsBoolean(),
                         shell.clock(),
                         shell.metrics());
-        poller.start();
+        shell.onStart("reading the list of blocks", poller::start);
         return shell.serving(
                 "blocklist-poller",
                 poller,

@@ -18,6 +18,7 @@ import io.tempo.core.auth.Identity;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.Admission;
 import io.tempo.core.server.Credentials;
+import io.tempo.core.server.PlainText;
 
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -51,10 +52,7 @@ final class Session {
         }
         String cookie = cookie(ctx, secret.get());
         if (cookie.length() > MAX_COOKIE_LENGTH) {
-            return HttpResponse.of(
-                    HttpStatus.BAD_REQUEST,
-                    MediaType.PLAIN_TEXT_UTF_8,
-                    "the token is too long for a cookie\n");
+            return PlainText.of(HttpStatus.BAD_REQUEST, "the token is too long for a cookie\n");
         }
         return describe(ctx, headers().add(HttpHeaderNames.SET_COOKIE, cookie));
     }

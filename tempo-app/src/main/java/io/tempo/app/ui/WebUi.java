@@ -16,6 +16,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.Admission;
+import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestException;
 
 import java.io.ByteArrayInputStream;
@@ -165,9 +166,8 @@ public final class WebUi {
     }
 
     private static HttpResponse missing() {
-        return HttpResponse.of(
+        return PlainText.of(
                 HttpStatus.NOT_FOUND,
-                MediaType.PLAIN_TEXT_UTF_8,
                 "the web UI has no such file, or this program was built without module tempo-ui\n");
     }
 

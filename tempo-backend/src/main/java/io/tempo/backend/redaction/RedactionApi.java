@@ -14,6 +14,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.Admission;
+import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestException;
 
 import org.slf4j.Logger;
@@ -91,19 +92,15 @@ public final class RedactionApi {
         try {
             return endpoint.serve(Admission.of(ctx).tenant(), request);
         } catch (RequestException e) {
-            return text(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
+            return PlainText.line(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
         } catch (IllegalArgumentException e) {
-            return text(HttpStatus.BAD_REQUEST, e.getMessage());
+            return PlainText.line(HttpStatus.BAD_REQUEST, e.getMessage());
         } catch (TooManyRedactionsException e) {
-            return text(HttpStatus.TOO_MANY_REQUESTS, e.getMessage());
+            return PlainText.line(HttpStatus.TOO_MANY_REQUESTS, e.getMessage());
         } catch (IOException e) {
             LOG.warn("{} failed: {}", ctx.path(), e.getMessage());
-            return text(HttpStatus.SERVICE_UNAVAILABLE, String.valueOf(e.getMessage()));
+            return PlainText.line(HttpStatus.SERVICE_UNAVAILABLE, String.valueOf(e.getMessage()));
         }
-    }
-
-    private static HttpResponse text(HttpStatus status, String message) {
-        return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, message + "\n");
     }
 
     private HttpResponse submit(TenantId tenant, byte[] body, String caller) throws IOException {
@@ -123,7 +120,7 @@ public final class RedactionApi {
         Optional<Redaction> redaction = redactions.find(tenant, id);
         return redaction.isPresent()
                 ? json(HttpStatus.OK, RedactionJson.view(redaction.get()))
-                : text(HttpStatus.NOT_FOUND, "no redaction with the id \"" + id + "\"");
+                : PlainText.line(HttpStatus.NOT_FOUND, "no redaction with the id \"" + id + "\"");
     }
 
     private static HttpResponse json(HttpStatus status, ObjectNode body) {

@@ -2,9 +2,9 @@ package io.tempo.backend.redaction;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 
 import io.tempo.backend.job.TraceSelector;
+import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
 import io.tempo.core.model.TraceId;
 
@@ -20,7 +20,6 @@ import java.util.Set;
 record RedactionRequest(TraceSelector traces, boolean dryRun) {
 
     private static final Set<String> KEYS = Set.of("traceIds", "query", "start", "end", "dryRun");
-    private static final JsonMapper JSON = new JsonMapper();
 
     /**
      * Parses a body.
@@ -30,7 +29,7 @@ record RedactionRequest(TraceSelector traces, boolean dryRun) {
     static RedactionRequest parse(byte[] body) {
         JsonNode json;
         try {
-            json = JSON.readTree(body);
+            json = Json.MAPPER.readTree(body);
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException("the body: " + JsonProblem.of(e), e);
         } catch (IOException e) {

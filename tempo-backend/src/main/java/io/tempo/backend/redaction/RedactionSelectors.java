@@ -2,9 +2,9 @@ package io.tempo.backend.redaction;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 
 import io.tempo.backend.job.TraceSelector;
+import io.tempo.core.json.Json;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -22,8 +22,6 @@ import java.util.Optional;
  */
 public final class RedactionSelectors {
 
-    private static final JsonMapper JSON = new JsonMapper();
-
     private final ObjectStore objects;
 
     public RedactionSelectors(ObjectStore objects) {
@@ -36,7 +34,7 @@ public final class RedactionSelectors {
 
     /** Stores the selector of a redaction. */
     public void put(Redaction redaction, TraceSelector traces) throws IOException {
-        objects.put(key(redaction), JSON.writeValueAsBytes(RedactionJson.write(traces)));
+        objects.put(key(redaction), Json.MAPPER.writeValueAsBytes(RedactionJson.write(traces)));
     }
 
     /** The selector of a redaction; empty if its object is missing or malformed. */
@@ -45,7 +43,7 @@ public final class RedactionSelectors {
             return Optional.of(redaction.traces());
         }
         try {
-            JsonNode json = JSON.readTree(objects.get(key(redaction)));
+            JsonNode json = Json.MAPPER.readTree(objects.get(key(redaction)));
             return Optional.of(RedactionJson.readSelector(json));
         } catch (NoSuchObjectException
                 | JsonProcessingException

@@ -3,7 +3,6 @@ package io.tempo.backend.scheduler;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.ServerBuilder;
 
 import io.micrometer.core.instrument.Gauge;
@@ -18,6 +17,7 @@ import io.tempo.backend.scheduler.state.FinishedJobs;
 import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.core.server.Access;
+import io.tempo.core.server.PlainText;
 import io.tempo.core.storage.lease.Lease;
 import io.tempo.core.storage.lease.LeaseLostException;
 import io.tempo.core.storage.lease.SharedState;
@@ -362,11 +362,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                 .build(
                         (ctx, request) ->
                                 HttpResponse.of(
-                                        () ->
-                                                HttpResponse.of(
-                                                        HttpStatus.OK,
-                                                        MediaType.PLAIN_TEXT_UTF_8,
-                                                        status()),
+                                        () -> PlainText.of(HttpStatus.OK, status()),
                                         ctx.blockingTaskExecutor()));
     }
 

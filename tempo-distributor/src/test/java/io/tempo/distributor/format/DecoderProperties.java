@@ -70,7 +70,7 @@ class DecoderProperties {
                 .build();
     }
 
-    @Property(tries = 100, seed = "1")
+    @Property(tries = 100)
     void allEncodingsOfJaegerGiveTheSameSpans(@ForAll long seed) throws Exception {
         Batch batch = JaegerMessages.random(new Random(seed));
         List<FlatSpan> spans = Decoding.spans(JaegerThrift.BATCH, JaegerMessages.thrift(batch));
@@ -86,7 +86,7 @@ class DecoderProperties {
         }
     }
 
-    @Property(tries = 100, seed = "2")
+    @Property(tries = 100)
     void allEncodingsOfZipkinKeepTheSpan(@ForAll long seed) throws Exception {
         zipkin2.Span sent = zipkinSpan(new Random(seed));
         for (Message message : zipkin(List.of(sent))) {
@@ -107,7 +107,7 @@ class DecoderProperties {
         }
     }
 
-    @Property(tries = 100, seed = "3")
+    @Property(tries = 100)
     void damagedMessagesAreRefusedOrGiveWellFormedOtlp(@ForAll long seed) throws Exception {
         Random random = new Random(seed);
         List<Message> messages = new ArrayList<>(jaeger(JaegerMessages.random(random)));
@@ -126,7 +126,7 @@ class DecoderProperties {
         }
     }
 
-    @Property(tries = 100, seed = "4")
+    @Property(tries = 100)
     void damagedFilesAreRefusedOrRead(@ForAll long seed) throws Exception {
         Random random = new Random(seed);
         byte[] protobuf =

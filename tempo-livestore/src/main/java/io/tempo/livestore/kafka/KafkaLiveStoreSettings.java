@@ -86,22 +86,6 @@ record KafkaLiveStoreSettings(
                 ASK_INTERVAL);
     }
 
-    KafkaLiveStoreSettings withTimes(Duration session, Duration ask, Duration afterInBlocks) {
-        return new KafkaLiveStoreSettings(
-                kafka,
-                member,
-                group,
-                size,
-                keep,
-                afterInBlocks,
-                commitInterval,
-                readinessTargetLag,
-                readinessMaxWait,
-                leaveOnClose,
-                session,
-                ask);
-    }
-
     /**
      * How long ago records may have been written that are read when a partition comes: those that
      * are kept, and those of sections that have become blocks so lately that some query does not

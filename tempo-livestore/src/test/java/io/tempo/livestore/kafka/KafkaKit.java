@@ -288,8 +288,11 @@ final class KafkaKit implements AutoCloseable {
                 LiveStoreSettings.of(config.liveStore(), config.storage().trace().block(), memory);
         KafkaLiveStore store =
                 new KafkaLiveStore(
-                        KafkaLiveStoreSettings.of(config, "127.0.0.1:" + port)
-                                .withTimes(session, Duration.ofMillis(100), afterBlocks),
+                        withTimes(
+                                KafkaLiveStoreSettings.of(config, "127.0.0.1:" + port),
+                                session,
+                                Duration.ofMillis(100),
+                                afterBlocks),
                         new SectionStores(settings, policy, clock, registry),
                         broker,
                         clock,
@@ -454,5 +457,22 @@ final class KafkaKit implements AutoCloseable {
         producer.close(Duration.ZERO);
         admin.close(Duration.ZERO);
         broker.close();
+    }
+
+    private static KafkaLiveStoreSettings withTimes(
+            KafkaLiveStoreSettings base, Duration session, Duration ask, Duration afterInBlocks) {
+        return new KafkaLiveStoreSettings(
+                base.kafka(),
+                base.member(),
+                base.group(),
+                base.size(),
+                base.keep(),
+                afterInBlocks,
+                base.commitInterval(),
+                base.readinessTargetLag(),
+                base.readinessMaxWait(),
+                base.leaveOnClose(),
+                session,
+                ask);
     }
 }

@@ -2,7 +2,6 @@ package io.tempo.metricsgen.remotewrite;
 
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpHeaders;
@@ -12,6 +11,7 @@ import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.common.QueryParamsBuilder;
 
 import io.tempo.core.config.RemoteWriteConfig;
+import io.tempo.core.json.Json;
 
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -22,7 +22,6 @@ import java.util.concurrent.TimeUnit;
 /** Bearer tokens by the client credentials grant (RFC 6749, 4.4), renewed before they expire. */
 final class OAuth2Tokens implements RequestAuthenticator {
 
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final long EARLY_SECONDS = 10;
 
     private final RemoteWriteConfig.OAuth2 config;
@@ -74,9 +73,9 @@ final class OAuth2Tokens implements RequestAuthenticator {
         }
         JsonNode json;
         try {
-            json = JSON.readTree(response.content().array());
+            json = Json.MAPPER.readTree(response.content().array());
         } catch (JacksonException e) {
-            json = JSON.missingNode();
+            json = Json.MAPPER.missingNode();
         }
         String issued = json.path("access_token").asText();
         if (!response.status().isSuccess() || issued.isEmpty()) {

@@ -231,7 +231,7 @@ class ServiceGraphsTest {
     private record Sent(String service, Span.SpanKind kind, long trace, long id, long parent) {}
 
     /** Spans of many requests in any order, a few at a time, give the same graph. */
-    @Property(tries = 25, seed = "12")
+    @Property(tries = 25)
     void theOrderOfSpansDoesNotMatter(@ForAll long seed) {
         Random random = new Random(seed);
         List<Sent> spans = new ArrayList<>();

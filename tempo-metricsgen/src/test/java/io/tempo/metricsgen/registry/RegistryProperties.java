@@ -29,7 +29,7 @@ class RegistryProperties {
     private record Expected(double value, long updated) {}
 
     /** Each series has the sum of its updates, in any order of starts, ends and restarts. */
-    @Property(tries = 100, seed = "12")
+    @Property(tries = 100)
     void seriesHaveWhatWasAddedSinceTheyBegan(@ForAll long seed) {
         Random random = new Random(seed);
         MemoryBudget memory = new MemoryBudget(Long.MAX_VALUE / 2);
@@ -73,7 +73,7 @@ class RegistryProperties {
         }
     }
 
-    @Property(tries = 200, seed = "12")
+    @Property(tries = 200)
     void nativeBucketsHoldWhatTheirBoundsSay(
             @ForAll @Size(min = 1, max = 60) List<@DoubleRange(min = 0, max = 1e6) Double> values,
             @ForAll @DoubleRange(min = 1.01, max = 20) double factor,
@@ -103,7 +103,7 @@ class RegistryProperties {
         }
     }
 
-    @Property(tries = 200, seed = "12")
+    @Property(tries = 200)
     void aBoundBelongsToTheBucketBelow(
             @ForAll @IntRange(min = -40, max = 40) int power,
             @ForAll @IntRange(min = -4, max = 8) int schema) {
@@ -117,7 +117,7 @@ class RegistryProperties {
                 .isEqualTo(Math.floorDiv(power, width) * buckets + 1);
     }
 
-    @Property(tries = 50, seed = "12")
+    @Property(tries = 50)
     void factorsGiveTheSchemaThatPrometheusGives(
             @ForAll @DoubleRange(min = 1.01, max = 70000) double factor) {
         int schema = NativeCounts.schema(factor);
@@ -132,7 +132,7 @@ class RegistryProperties {
     }
 
     /** See {@link NativeCounts}: a series with too many buckets may be reset. */
-    @Property(tries = 20, seed = "12")
+    @Property(tries = 20)
     void tooManyBucketsBeginAnewWhenThatIsLongAgo(@ForAll @IntRange(min = 1, max = 50) int most) {
         HistogramSettings.NativeBuckets settings =
                 new HistogramSettings.NativeBuckets(1.1, most, Duration.ofMinutes(1));

@@ -169,7 +169,7 @@ class DiskQueueTest {
      * After any damage to its files, a queue opens, returns only requests that were added, and
      * accepts more. A cut or change at one offset loses at most the rest of that file.
      */
-    @Property(tries = 60, seed = "11")
+    @Property(tries = 60)
     void damageIsFoundAndLeftOut(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         Path directory = TestFolders.create("queue");

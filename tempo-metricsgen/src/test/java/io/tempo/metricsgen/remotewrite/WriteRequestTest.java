@@ -24,7 +24,7 @@ import java.util.TreeMap;
 class WriteRequestTest {
 
     /** Requests of both versions are read back unchanged, also when they are reused. */
-    @Property(tries = 40, seed = "7")
+    @Property(tries = 40)
     void seriesAreReadBack(@ForAll long seed) {
         Random random = new Random(seed);
         for (RequestFormat format : RequestFormat.values()) {

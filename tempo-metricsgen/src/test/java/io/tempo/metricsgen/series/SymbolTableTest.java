@@ -46,7 +46,7 @@ class SymbolTableTest {
     }
 
     /** Three generations of texts in which some are given up: the others keep number and text. */
-    @Property(tries = 200, seed = "12")
+    @Property(tries = 200)
     void numbersStayUntilTheyAreTakenAway(
             @ForAll @Size(max = 300) List<@StringLength(max = 5) String> all) {
         SymbolTable table = new SymbolTable();

@@ -3,11 +3,11 @@ package io.tempo.querier.api;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.model.TenantId;
+import io.tempo.core.server.PlainText;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,7 +48,7 @@ final class ApiHandler {
             try {
                 threads.execute(() -> answer.complete(answer(endpoint, ctx, request)));
             } catch (RejectedExecutionException stopping) {
-                return text(HttpStatus.SERVICE_UNAVAILABLE, "the server is stopping");
+                return PlainText.of(HttpStatus.SERVICE_UNAVAILABLE, "the server is stopping");
             }
             return HttpResponse.of(answer);
         };
@@ -66,11 +66,7 @@ final class ApiHandler {
             }
             return ProblemDetails.areWanted(request.headers())
                     ? ProblemDetails.response(failure, e)
-                    : text(failure.status(), failure.message());
+                    : PlainText.of(failure.status(), failure.message());
         }
-    }
-
-    static HttpResponse text(HttpStatus status, String body) {
-        return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, body);
     }
 }

@@ -12,6 +12,7 @@ import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.search.TraceDetails;
 import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
 import io.tempo.querier.frontend.Caller;
@@ -65,7 +66,7 @@ final class CauseApi {
     /** {@code POST /api/v2/traces/cause}, with a trace in OTLP as JSON or protobuf. */
     HttpResponse ofSent(ServiceRequestContext ctx, HttpRequest request) throws ApiException {
         if (request.method() != HttpMethod.POST) {
-            return ApiHandler.text(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
+            return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
         }
         MediaType type = request.contentType();
         ctx.setMaxRequestLength(0);

@@ -14,6 +14,7 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.model.TenantId;
+import io.tempo.core.server.PlainText;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.api.mcp.McpServer;
 
@@ -54,13 +55,13 @@ final class McpApi implements AutoCloseable {
             // Some clients take it for a failure if they are answered before all is sent.
             Optional<String> message = body(ctx, request);
             if (message.isEmpty()) {
-                return ApiHandler.text(
+                return PlainText.of(
                         HttpStatus.REQUEST_ENTITY_TOO_LARGE,
                         "the request has more than " + MAX_MESSAGE_BYTES + " bytes");
             }
             return request.method() == HttpMethod.POST
                     ? post(request, message.get(), session, owner, Caller.of(ctx, tenants))
-                    : ApiHandler.text(HttpStatus.NOT_FOUND, "expected POST, GET or DELETE");
+                    : PlainText.of(HttpStatus.NOT_FOUND, "expected POST, GET or DELETE");
         }
         try {
             server.check(session, owner);
@@ -95,7 +96,7 @@ final class McpApi implements AutoCloseable {
             HttpRequest request, String message, String session, String owner, Caller caller) {
         MediaType type = request.contentType();
         if (type == null || !type.is(MediaType.JSON)) {
-            return ApiHandler.text(
+            return PlainText.of(
                     HttpStatus.BAD_REQUEST, "Invalid content type: must be 'application/json'");
         }
         McpServer.Answer answer;
@@ -117,13 +118,13 @@ final class McpApi implements AutoCloseable {
     /** Clients begin a new session when theirs is not found. */
     private static HttpResponse unknownSession(
             String session, McpServer.UnknownSessionException e) {
-        return ApiHandler.text(
+        return PlainText.of(
                 session.isEmpty() ? HttpStatus.BAD_REQUEST : HttpStatus.NOT_FOUND, e.getMessage());
     }
 
     private HttpResponse stream(ServiceRequestContext ctx, String session) {
         if (streams.size() >= MAX_STREAMS) {
-            return ApiHandler.text(HttpStatus.TOO_MANY_REQUESTS, "too many streams are open");
+            return PlainText.of(HttpStatus.TOO_MANY_REQUESTS, "too many streams are open");
         }
         ctx.clearRequestTimeout();
         HttpResponseWriter stream = HttpResponse.streaming();

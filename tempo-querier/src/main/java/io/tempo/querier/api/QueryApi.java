@@ -12,6 +12,7 @@ import io.grpc.ServerServiceDefinition;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
+import io.tempo.core.server.PlainText;
 import io.tempo.querier.frontend.QueryFrontend;
 
 import java.time.Clock;
@@ -94,7 +95,7 @@ public final class QueryApi implements AutoCloseable {
         String api = prefix + "/api";
         server.service(
                 api + "/echo",
-                Access.READ.apply((ctx, request) -> ApiHandler.text(HttpStatus.OK, "echo\n")));
+                Access.READ.apply((ctx, request) -> PlainText.of(HttpStatus.OK, "echo\n")));
         add(server, api + "/traces/{traceID}", traces::v1);
         add(server, api + "/v2/traces/diff", differences::diff);
         add(server, api + "/v2/traces/cause", (ctx, request, _) -> causes.ofSent(ctx, request));

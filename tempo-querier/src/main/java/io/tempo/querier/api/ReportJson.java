@@ -1,8 +1,8 @@
 package io.tempo.querier.api;
 
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tempo.core.json.Json;
 import io.tempo.querier.frontend.IndexUse;
 
 import io.tempo.querier.frontend.QueryWork;
@@ -13,7 +13,6 @@ import java.util.List;
 /** A report on a query as JSON: times in RFC 3339, durations in milliseconds, numbers as such. */
 final class ReportJson {
 
-    private static final JsonMapper MAPPER = new JsonMapper();
     private static final double NANOS_PER_MILLI = 1e6;
 
     private ReportJson() {}
@@ -25,7 +24,7 @@ final class ReportJson {
      * @param settings what applies to it beside its text, in words
      */
     static ObjectNode of(QueryOutline outline, List<String> settings, QueryReport report) {
-        ObjectNode root = MAPPER.createObjectNode();
+        ObjectNode root = Json.MAPPER.createObjectNode();
         root.put("query", outline.text());
         ObjectNode plan = root.putObject("plan");
         texts(plan.putArray("stages"), outline.stages());

@@ -2,7 +2,6 @@ package io.tempo.querier.api;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpData;
@@ -14,9 +13,11 @@ import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.common.QueryParamsBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.server.PlainText;
 import io.tempo.core.tempopb.PartialStatus;
 import io.tempo.core.tempopb.Trace;
 import io.tempo.core.tempopb.TraceByIDResponse;
@@ -49,7 +50,7 @@ final class TraceDiffApi {
     HttpResponse diff(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
             throws Exception {
         if (request.method() != HttpMethod.POST) {
-            return ApiHandler.text(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
+            return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
         }
         ctx.setMaxRequestLength(MAX_REQUEST_BYTES);
         String body;
@@ -94,7 +95,7 @@ final class TraceDiffApi {
     private static JsonNode parse(String body) throws ApiException {
         try {
             // The first one of a process takes a tenth of a second, which a start can do without.
-            JsonNode node = new JsonMapper().readTree(body);
+            JsonNode node = Json.MAPPER.readTree(body);
             if (node != null && node.isObject()) {
                 return node;
             }

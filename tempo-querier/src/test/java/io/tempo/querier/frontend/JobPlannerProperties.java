@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
-import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.testing.Ownerships;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 
@@ -85,7 +85,7 @@ final class JobPlannerProperties {
         Sources sources =
                 Sources.open(
                         TenantId.SINGLE_TENANT,
-                        new RecentSource.Partitions(() -> PartitionOwnership.withoutOwners(0)),
+                        new RecentSource.Partitions(() -> Ownerships.withoutOwners(0)),
                         list,
                         Instant.ofEpochSecond(WINDOW_END));
         SearchTask task =

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.ingest.kafka.PartitionOwnership;
+import io.tempo.core.testing.Ownerships;
 import io.tempo.querier.Querier;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
@@ -125,7 +125,7 @@ final class JobQueueTest {
 
     @Test
     void aQuerierHasNoMoreScansThanItTakes() throws Exception {
-        kit = FrontendKit.overPartitions(() -> PartitionOwnership.withoutOwners(3));
+        kit = FrontendKit.overPartitions(() -> Ownerships.withoutOwners(3));
         kit.list(0);
         kit.list(1);
         kit.list(2);

@@ -7,7 +7,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.RecentData;
@@ -20,6 +19,7 @@ import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
+import io.tempo.core.testing.Ownerships;
 import io.tempo.querier.job.StoredBlocks;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -69,7 +69,7 @@ class SourcesTest {
 
     private List<String> missing(TenantId tenant) {
         RecentSource recent =
-                new RecentSource.Partitions(() -> PartitionOwnership.withoutOwners(1));
+                new RecentSource.Partitions(() -> Ownerships.withoutOwners(1));
         try (Sources sources = Sources.open(tenant, recent, blocks, clock.instant())) {
             return sources.missing();
         }
@@ -154,7 +154,7 @@ class SourcesTest {
         blocks.add(A, block(alive, 0));
         blocks.add(A, block(new UUID(2, 1), 1, gone));
         RecentSource recent =
-                new RecentSource.Partitions(() -> PartitionOwnership.withoutOwners(1));
+                new RecentSource.Partitions(() -> Ownerships.withoutOwners(1));
         try (Sources sources = Sources.open(A, recent, blocks, clock.instant())) {
             StoredBlocks stored = sources.partitions().getFirst().stored();
             assertThat(stored.contains(gone)).isTrue();

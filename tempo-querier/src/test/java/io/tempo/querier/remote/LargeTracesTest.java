@@ -10,6 +10,7 @@ import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.server.GrpcChannels;
+import io.tempo.core.testing.Ownerships;
 import io.tempo.core.testing.TestServers;
 import io.tempo.core.testing.Traces;
 import io.tempo.querier.Querier;
@@ -155,7 +156,7 @@ final class LargeTracesTest {
 
     @Test
     void aLiveStoresTraceThatFitsInNoMessageComesWhole() throws Exception {
-        FrontendKit kit = FrontendKit.overPartitions(() -> PartitionOwnership.withoutOwners(1));
+        FrontendKit kit = FrontendKit.overPartitions(() -> Ownerships.withoutOwners(1));
         int spans = 500;
         TestLiveStore store =
                 new TestLiveStore(

@@ -13,6 +13,7 @@ import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.server.GrpcChannels;
+import io.tempo.core.testing.Ownerships;
 import io.tempo.core.testing.TestServers;
 import io.tempo.querier.Querier;
 import io.tempo.querier.frontend.FrontendKit;
@@ -67,7 +68,7 @@ abstract class LiveStoresFixture {
     /**
      * The frontend's view of partition owners; without owners, each partition has a job of its own.
      */
-    volatile PartitionOwnership ofFrontend = PartitionOwnership.withoutOwners(PARTITIONS);
+    volatile PartitionOwnership ofFrontend = Ownerships.withoutOwners(PARTITIONS);
 
     /** The querier's view of partition owners. */
     volatile PartitionOwnership owners = PartitionOwnership.UNKNOWN;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.Ownerships;
 import io.tempo.querier.frontend.FrontendKit;
 
 import org.junit.jupiter.api.Test;
@@ -151,7 +152,7 @@ final class LiveStoresTest extends LiveStoresFixture {
         assertThat(kit.unreadable("{ }"))
                 .containsExactly("recent data: the Kafka partitions are not known yet");
         assertThat(kit.searchText("{ }", 1000)).contains("TraceMatch");
-        ofFrontend = PartitionOwnership.withoutOwners(PARTITIONS);
+        ofFrontend = Ownerships.withoutOwners(PARTITIONS);
         assertComplete();
     }
 

@@ -2,7 +2,6 @@ package io.tempo.backend.scheduler.retention;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.scheduler.state.JobLock;
@@ -10,6 +9,7 @@ import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
+import io.tempo.core.json.Json;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
@@ -38,8 +38,6 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class ExpiredBlocks {
 
     public static final String MARKER = "expired.json";
-
-    private static final JsonMapper JSON = new JsonMapper();
 
     private final Ledger ledger;
     private final SchedulerContext context;
@@ -124,7 +122,7 @@ public final class ExpiredBlocks {
             return Optional.empty();
         }
         try {
-            JsonNode json = JSON.readTree(content);
+            JsonNode json = Json.MAPPER.readTree(content);
             UUID hold = json.has("hold") ? UUID.fromString(json.get("hold").asText()) : null;
             return Optional.of(new Expiry(json.path("reason").asText(), hold));
         } catch (JsonProcessingException | IllegalArgumentException e) {
@@ -134,11 +132,12 @@ public final class ExpiredBlocks {
 
     private void write(TenantId tenant, UUID block, Expiry expiry) throws IOException {
         markers(tenant).remove(block);
-        ObjectNode json = JSON.createObjectNode().put("reason", expiry.reason());
+        ObjectNode json = Json.MAPPER.createObjectNode().put("reason", expiry.reason());
         if (expiry.hold() != null) {
             json.put("hold", expiry.hold().toString());
         }
-        store.objects().put(BlockStore.key(tenant, block, MARKER), JSON.writeValueAsBytes(json));
+        store.objects()
+                .put(BlockStore.key(tenant, block, MARKER), Json.MAPPER.writeValueAsBytes(json));
     }
 
     /** Takes a live block out of queries; false if it is in a job or no longer live. */

@@ -1,8 +1,9 @@
 package io.tempo.core.otlp;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+
+import io.tempo.core.json.Json;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -29,8 +30,6 @@ public final class AnyValueJson {
     private static final int KEY_VALUES = 6;
     private static final int BYTES = 7;
 
-    private static final JsonFactory JSON = new JsonFactory();
-
     private AnyValueJson() {}
 
     /** The JSON of a well-formed, encoded value, in UTF-8. */
@@ -46,7 +45,7 @@ public final class AnyValueJson {
      * @throws IllegalArgumentException if it is not the JSON of a value
      */
     public static byte[] fromJson(byte[] json) {
-        try (JsonParser parser = JSON.createParser(json)) {
+        try (JsonParser parser = Json.FACTORY.createParser(json)) {
             parser.nextToken();
             byte[] encoded = value(parser, 0);
             if (parser.nextToken() != null) {

@@ -1,8 +1,8 @@
 package io.tempo.core.otlp;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 
+import io.tempo.core.json.Json;
 import io.tempo.core.otlp.MessageType.Field;
 
 import java.io.ByteArrayOutputStream;
@@ -16,8 +16,6 @@ import java.util.HexFormat;
  * without ids of links that have a wrong length.
  */
 public final class OtlpJsonWriter {
-
-    private static final JsonFactory FACTORY = new JsonFactory();
 
     private final byte[] bytes;
     private final JsonGenerator out;
@@ -34,7 +32,7 @@ public final class OtlpJsonWriter {
      */
     public static byte[] toJson(byte[] trace) {
         ByteArrayOutputStream json = new ByteArrayOutputStream(3 * trace.length);
-        try (JsonGenerator out = FACTORY.createGenerator(json)) {
+        try (JsonGenerator out = Json.FACTORY.createGenerator(json)) {
             new OtlpJsonWriter(trace, out).message(MessageType.REQUEST, 0, trace.length);
         } catch (IOException e) {
             throw new IllegalStateException("an encoded trace cannot be written as JSON", e);

@@ -21,7 +21,7 @@ import java.util.Random;
 
 class AttributeTruncationProperties {
 
-    @Property(tries = 200, seed = "1")
+    @Property(tries = 200)
     void agreesWithCuttingGeneratedMessages(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 40) int limit) throws Exception {
         byte[] request = new RandomTraces(new Random(seed)).request().toByteArray();

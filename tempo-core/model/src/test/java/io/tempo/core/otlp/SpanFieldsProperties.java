@@ -32,7 +32,7 @@ class SpanFieldsProperties {
     private static final List<String> KEYS =
             List.of("service.name", "http.method", "", "schlüssel", "k8s.pod.name", "never sent");
 
-    @Property(tries = 200, seed = "12")
+    @Property(tries = 200)
     void readsWhatProtobufReads(@ForAll long seed) throws Exception {
         Random random = new Random(seed);
         byte[] request = new RandomTraces(random).request().toByteArray();

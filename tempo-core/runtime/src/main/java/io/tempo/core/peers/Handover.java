@@ -1,9 +1,9 @@
 package io.tempo.core.peers;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
+import io.tempo.core.json.Json;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectStore;
@@ -27,8 +27,6 @@ public record Handover(Map<UUID, TenantId> blocks, boolean complete) {
     /** The folder of these objects. */
     public static final String FOLDER = Peer.FOLDER + "blocks/";
 
-    private static final ObjectMapper JSON = new ObjectMapper();
-
     public Handover {
         blocks = Collections.unmodifiableMap(new LinkedHashMap<>(blocks));
     }
@@ -49,7 +47,7 @@ public record Handover(Map<UUID, TenantId> blocks, boolean complete) {
 
     private static Optional<Handover> parse(byte[] content) {
         try {
-            JsonNode json = JSON.readTree(content);
+            JsonNode json = Json.MAPPER.readTree(content);
             Map<UUID, TenantId> blocks = new LinkedHashMap<>();
             for (Map.Entry<String, JsonNode> block : json.required("blocks").properties()) {
                 blocks.put(
@@ -63,9 +61,9 @@ public record Handover(Map<UUID, TenantId> blocks, boolean complete) {
 
     /** Replaces a member's object. */
     public void write(ObjectStore store, UUID incarnation) throws IOException {
-        ObjectNode json = JSON.createObjectNode().put("complete", complete);
+        ObjectNode json = Json.MAPPER.createObjectNode().put("complete", complete);
         ObjectNode ids = json.putObject("blocks");
         blocks.forEach((block, tenant) -> ids.put(block.toString(), tenant.value()));
-        store.put(key(incarnation), JSON.writeValueAsBytes(json));
+        store.put(key(incarnation), Json.MAPPER.writeValueAsBytes(json));
     }
 }

@@ -1,9 +1,9 @@
 package io.tempo.core.peers;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 
 import io.tempo.core.config.PeersConfig;
+import io.tempo.core.json.Json;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectStore;
@@ -31,7 +31,6 @@ record MemberObjects(ObjectStore store) {
     private static final Pattern KEY =
             Pattern.compile(
                     Pattern.quote(PREFIX) + "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\\.json");
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** The content of an object; {@code count} changes with each renewal. */
     record Heartbeat(Member member, long count) {}
@@ -76,23 +75,24 @@ record MemberObjects(ObjectStore store) {
 
     private static JsonNode parse(byte[] content) {
         try {
-            return JSON.readTree(content);
+            return Json.MAPPER.readTree(content);
         } catch (IOException damaged) {
-            return JSON.missingNode();
+            return Json.MAPPER.missingNode();
         }
     }
 
     void write(Heartbeat heartbeat) throws IOException {
         Member member = heartbeat.member();
         JsonNode json =
-                JSON.createObjectNode()
+                Json.MAPPER
+                        .createObjectNode()
                         .put("name", member.name())
                         .put("address", member.address())
                         .put("log", member.log().name().toLowerCase(Locale.ROOT))
                         .put("version", member.version())
                         .put("protocol", member.protocol())
                         .put("heartbeat", heartbeat.count());
-        store.put(key(member.id()), JSON.writeValueAsBytes(json));
+        store.put(key(member.id()), Json.MAPPER.writeValueAsBytes(json));
     }
 
     void delete(UUID id) throws IOException {

@@ -122,8 +122,8 @@ public final class AdminRoutes {
     private HttpResponse ready() {
         Optional<String> reason = readiness.notReady();
         return reason.isEmpty()
-                ? text(HttpStatus.OK, "ready\n")
-                : text(HttpStatus.SERVICE_UNAVAILABLE, reason.get());
+                ? PlainText.of(HttpStatus.OK, "ready\n")
+                : PlainText.of(HttpStatus.SERVICE_UNAVAILABLE, reason.get());
     }
 
     /** One scrape at a time: with hundreds of tenants, each takes megabytes of heap. */
@@ -155,19 +155,19 @@ public final class AdminRoutes {
         for (String part : PARTS) {
             all.append(part(ctx, part, mode(ctx)).orElseThrow()).append('\n');
         }
-        return text(HttpStatus.OK, all.toString());
+        return PlainText.of(HttpStatus.OK, all.toString());
     }
 
     private HttpResponse statusPart(ServiceRequestContext ctx, String name) {
         String mode = mode(ctx);
         if (!mode.isEmpty() && !mode.equals("diff") && !mode.equals("defaults")) {
-            return text(
+            return PlainText.of(
                     HttpStatus.INTERNAL_SERVER_ERROR,
                     "unknown value for mode query parameter: " + mode);
         }
         return part(ctx, name, mode)
-                .map(page -> text(HttpStatus.OK, page))
-                .orElseGet(() -> text(HttpStatus.NOT_FOUND, "404 page not found\n"));
+                .map(page -> PlainText.of(HttpStatus.OK, page))
+                .orElseGet(() -> PlainText.of(HttpStatus.NOT_FOUND, "404 page not found\n"));
     }
 
     private static String mode(ServiceRequestContext ctx) {
@@ -211,9 +211,5 @@ public final class AdminRoutes {
         TextTable table = new TextTable("NAME", "METHODS");
         paths.forEach(p -> table.row((Object[]) p.split("\t")));
         return table.toString();
-    }
-
-    private static HttpResponse text(HttpStatus status, String body) {
-        return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, body);
     }
 }

@@ -24,8 +24,7 @@ public final class NotFound {
     public static AggregatedHttpResponse answer(RequestHeaders request) {
         MediaType type = request == null ? null : request.contentType();
         if (type == null || !type.toString().startsWith("application/grpc")) {
-            return AggregatedHttpResponse.of(
-                    HttpStatus.NOT_FOUND, MediaType.PLAIN_TEXT_UTF_8, "404 page not found\n");
+            return PlainText.aggregated(HttpStatus.NOT_FOUND, "404 page not found\n");
         }
         return AggregatedHttpResponse.of(
                 ResponseHeaders.builder(HttpStatus.OK)

@@ -3,7 +3,6 @@ package io.tempo.core.server;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.RequestTimeoutException;
 import com.linecorp.armeria.server.ServerErrorHandler;
@@ -60,6 +59,6 @@ public final class PlainErrors implements ServerErrorHandler {
 
     private static AggregatedHttpResponse answer(HttpStatus status, String description) {
         String text = description == null ? status.toString() : description;
-        return AggregatedHttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, text + "\n");
+        return PlainText.aggregated(status, text + "\n");
     }
 }

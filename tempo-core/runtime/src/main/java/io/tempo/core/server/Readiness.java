@@ -13,6 +13,7 @@ public final class Readiness {
 
     private final List<Service> services = new CopyOnWriteArrayList<>();
     private volatile boolean stopping;
+    private volatile String activity = "";
 
     /** The states of a part of the process. */
     public enum State {
@@ -84,6 +85,11 @@ public final class Readiness {
         return service;
     }
 
+    /** Names what the start is busy with, for {@link #notReady}; "" for nothing in particular. */
+    public void startingWith(String what) {
+        activity = what.isEmpty() ? "" : "The server is " + what + "\n";
+    }
+
     /** From now on the process is not ready, because it is about to end. */
     public void stopping() {
         stopping = true;
@@ -108,7 +114,7 @@ public final class Readiness {
             StringBuilder text = new StringBuilder("Some services are not Running:\n");
             others.forEach(
                     (state, count) -> text.append(state).append(": ").append(count).append('\n'));
-            return Optional.of(text.toString());
+            return Optional.of(text + activity);
         }
         String reasons =
                 services.stream()

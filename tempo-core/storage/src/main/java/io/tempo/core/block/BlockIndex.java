@@ -1,10 +1,10 @@
 package io.tempo.core.block;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 
+import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
 import io.tempo.core.model.TraceId;
 
@@ -26,7 +26,6 @@ public record BlockIndex(List<TraceId> lastIds) {
     /** Name of the object. */
     public static final String OBJECT_NAME = "index";
 
-    private static final JsonFactory JSON = new JsonFactory();
     private static final String ROW_GROUPS = "rowGroups";
 
     public BlockIndex {
@@ -79,7 +78,7 @@ public record BlockIndex(List<TraceId> lastIds) {
      */
     public static BlockIndex read(byte[] json, String name) throws IOException {
         List<TraceId> ids = new ArrayList<>();
-        try (JsonParser parser = JSON.createParser(json)) {
+        try (JsonParser parser = Json.FACTORY.createParser(json)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
                 throw new IOException(name + ": a block index must be a JSON object");
             }

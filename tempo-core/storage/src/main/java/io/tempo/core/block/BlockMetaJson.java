@@ -2,11 +2,11 @@ package io.tempo.core.block;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
+import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
 
 import java.io.IOException;
@@ -25,8 +25,6 @@ import java.util.UUID;
  * that are missing are 0.
  */
 public final class BlockMetaJson {
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private BlockMetaJson() {}
 
@@ -74,7 +72,7 @@ public final class BlockMetaJson {
     public static BlockMeta read(byte[] json, String name) throws IOException {
         JsonNode node;
         try {
-            node = JSON.readTree(json);
+            node = Json.MAPPER.readTree(json);
         } catch (JsonProcessingException e) {
             throw new IOException(name + " is not valid JSON: " + JsonProblem.of(e), e);
         }

@@ -2,13 +2,13 @@ package io.tempo.core.block;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.core.block.DedicatedColumn.Option;
 import io.tempo.core.block.DedicatedColumn.Type;
+import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
 import io.tempo.core.model.AttributeScope;
 
@@ -41,8 +41,6 @@ public final class DedicatedColumns {
                     span("http.url"),
                     span("http.route"),
                     spanInt("http.status_code"));
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private DedicatedColumns() {}
 
@@ -161,7 +159,7 @@ public final class DedicatedColumns {
     public static List<DedicatedColumn> fromJson(String json) {
         JsonNode node;
         try {
-            node = JSON.readTree(json);
+            node = Json.MAPPER.readTree(json);
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException(
                     "dedicated columns are not JSON: " + JsonProblem.of(e), e);

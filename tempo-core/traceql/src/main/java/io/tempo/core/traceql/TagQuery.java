@@ -72,11 +72,6 @@ public record TagQuery(Optional<SpansetFilter> filter, List<List<FieldExpression
         return new TagQuery(filter, groups(expression));
     }
 
-    /** Whether all spans are looked at. */
-    public boolean isUnfiltered() {
-        return filter.isEmpty();
-    }
-
     /** The same for all spellings of the same filter: a cache key. */
     public String text() {
         return filter.map(SpansetFilter::text).orElse("{}");

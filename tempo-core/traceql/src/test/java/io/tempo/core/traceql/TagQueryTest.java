@@ -40,7 +40,7 @@ class TagQueryTest {
             })
     void usesWhatIsThere(String text, String filter) {
         TagQuery query = TagQuery.parse(text, 100);
-        assertThat(query.isUnfiltered()).isFalse();
+        assertThat(query.filter().isEmpty()).isFalse();
         assertThat(query.text()).isEqualTo(filter);
     }
 

@@ -259,7 +259,7 @@ class TraceQlFuzzTest {
             assertThat(refused.getMessage()).contains(" at line ").hasSizeLessThan(1000);
         }
         TagQuery tags = TagQuery.parse(text, Integer.MAX_VALUE);
-        assertThat(tags.groups().isEmpty()).isEqualTo(tags.isUnfiltered());
+        assertThat(tags.groups().isEmpty()).isEqualTo(tags.filter().isEmpty());
         try {
             TraceQl.parseAttribute(text);
         } catch (TraceQlException refused) {

@@ -180,7 +180,7 @@ class TraceQlProperties {
             assertThat(refused.getMessage()).contains(" at line ");
         }
         TagQuery tags = TagQuery.parse(text, Integer.MAX_VALUE);
-        assertThat(tags.groups().isEmpty()).isEqualTo(tags.isUnfiltered());
+        assertThat(tags.groups().isEmpty()).isEqualTo(tags.filter().isEmpty());
     }
 
     private static String problem(Query query) {

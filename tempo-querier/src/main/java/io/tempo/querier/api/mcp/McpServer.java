@@ -2,12 +2,12 @@ package io.tempo.querier.api.mcp;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.benmanes.caffeine.cache.Ticker;
 
+import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
 
 import org.slf4j.Logger;
@@ -38,7 +38,6 @@ public final class McpServer<C> {
     private static final String CONTENT_VERSION = "1.0";
     private static final int MAX_SESSIONS = 10_000;
     private static final Duration IDLE = Duration.ofMinutes(30);
-    private static final JsonMapper JSON = new JsonMapper();
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
     private final Map<String, Tool<C>> tools = new LinkedHashMap<>();
@@ -167,7 +166,7 @@ public final class McpServer<C> {
     private static JsonNode parse(String message) throws RpcException {
         JsonNode request;
         try {
-            request = JSON.readTree(message);
+            request = Json.MAPPER.readTree(message);
         } catch (JsonProcessingException e) {
             throw new RpcException(RpcException.PARSE_ERROR, "the message: " + JsonProblem.of(e));
         }

@@ -3,9 +3,9 @@ package io.tempo.core.storage.s3;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 
 import io.tempo.core.config.S3Config;
+import io.tempo.core.json.Json;
 
 import software.amazon.awssdk.utils.Md5Utils;
 import software.amazon.awssdk.utils.http.SdkHttpUtils;
@@ -76,7 +76,7 @@ final class RequestHeaders {
     private static byte[] context(String block, S3Config.Sse sse) throws IOException {
         byte[] context = sse.kmsEncryptionContext().getBytes(UTF_8);
         try {
-            if (new ObjectMapper().readTree(context).isObject()) {
+            if (Json.MAPPER.readTree(context).isObject()) {
                 return context;
             }
         } catch (JsonProcessingException e) {

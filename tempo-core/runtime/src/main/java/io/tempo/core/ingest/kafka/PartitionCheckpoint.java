@@ -2,10 +2,10 @@ package io.tempo.core.ingest.kafka;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
+import io.tempo.core.json.Json;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectStore;
 
@@ -26,8 +26,6 @@ import java.util.Optional;
  */
 public record PartitionCheckpoint(String topicId, long offset, long idleEnd) {
 
-    private static final JsonMapper JSON = new JsonMapper();
-
     /** The key of a partition's checkpoint. It is not in a folder, which would be a tenant. */
     public static String key(String topic, int partition) {
         return "span-log." + topic + "." + partition + ".json";
@@ -43,7 +41,7 @@ public record PartitionCheckpoint(String topicId, long offset, long idleEnd) {
         String key = key(topic, partition);
         JsonNode json;
         try {
-            json = JSON.readTree(objects.get(key));
+            json = Json.MAPPER.readTree(objects.get(key));
         } catch (NoSuchObjectException none) {
             return Optional.empty();
         } catch (JsonProcessingException e) {
@@ -65,10 +63,11 @@ public record PartitionCheckpoint(String topicId, long offset, long idleEnd) {
     /** Replaces the checkpoint of a partition. */
     public void write(ObjectStore objects, String topic, int partition) throws IOException {
         ObjectNode json =
-                JSON.createObjectNode()
+                Json.MAPPER
+                        .createObjectNode()
                         .put("topicId", topicId)
                         .put("offset", offset)
                         .put("idleEnd", idleEnd);
-        objects.put(key(topic, partition), JSON.writeValueAsBytes(json));
+        objects.put(key(topic, partition), Json.MAPPER.writeValueAsBytes(json));
     }
 }

@@ -1,7 +1,6 @@
 package io.tempo.core.ingest.kafka;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,11 +18,6 @@ public record PartitionOwnership(List<List<LiveStoreMember>> owners) {
 
     public PartitionOwnership {
         owners = owners.stream().map(List::copyOf).toList();
-    }
-
-    /** A span log of so many partitions, of whose live-stores nothing is known. */
-    public static PartitionOwnership withoutOwners(int partitions) {
-        return new PartitionOwnership(Collections.nCopies(partitions, List.of()));
     }
 
     /** How many partitions the span log has; empty while that is not known. */

@@ -20,6 +20,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.stored.OverridesStore.Stored;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.Admission;
+import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.storage.PreconditionFailedException;
 
@@ -94,14 +95,14 @@ public final class OverridesApi {
         try {
             return endpoint.serve(ctx, Admission.of(ctx).tenant(), body.array());
         } catch (RequestException e) {
-            return text(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
+            return PlainText.line(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
         } catch (IllegalArgumentException e) {
-            return text(HttpStatus.BAD_REQUEST, e.getMessage());
+            return PlainText.line(HttpStatus.BAD_REQUEST, e.getMessage());
         } catch (PreconditionFailedException e) {
             return changedMeanwhile();
         } catch (IOException e) {
             LOG.warn("{} {} failed: {}", ctx.method(), ctx.path(), e.getMessage());
-            return text(HttpStatus.SERVICE_UNAVAILABLE, e.getMessage());
+            return PlainText.line(HttpStatus.SERVICE_UNAVAILABLE, e.getMessage());
         }
     }
 
@@ -131,7 +132,7 @@ public final class OverridesApi {
             throws IOException {
         String expected = ctx.request().headers().get(HttpHeaderNames.IF_MATCH, "");
         if (expected.isEmpty()) {
-            return text(
+            return PlainText.line(
                     HttpStatus.PRECONDITION_REQUIRED,
                     "the header If-Match is required: the ETag of the current overrides, or 0 to"
                             + " create them");
@@ -218,13 +219,13 @@ public final class OverridesApi {
     }
 
     private static HttpResponse changedMeanwhile() {
-        return text(
+        return PlainText.line(
                 HttpStatus.PRECONDITION_FAILED,
                 "the stored overrides have changed: read them again and use their ETag");
     }
 
     private static HttpResponse damaged(Stored stored, IllegalArgumentException problem) {
-        return text(
+        return PlainText.line(
                 HttpStatus.INTERNAL_SERVER_ERROR,
                 "the stored overrides are invalid; replace or delete them with If-Match: %s\n%s"
                         .formatted(stored.etag(), problem.getMessage()));
@@ -237,9 +238,5 @@ public final class OverridesApi {
                         .set(HttpHeaderNames.ETAG, etag)
                         .build(),
                 HttpData.wrap(limits.toBytes()));
-    }
-
-    private static HttpResponse text(HttpStatus status, String message) {
-        return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, message + "\n");
     }
 }

@@ -2,7 +2,6 @@ package org.curioswitch.common.protobuf.json;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Internal;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -10,6 +9,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.TypeRegistry;
 import com.google.protobuf.util.JsonFormat;
 
+import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
 
 import java.io.IOException;
@@ -69,7 +69,7 @@ public final class MessageMarshaller {
     /** Reports the position of a syntax error in the project's usual words, not in protobuf's. */
     private static void checkSyntax(String text) throws IOException {
         try {
-            new JsonMapper().readTree(text);
+            Json.MAPPER.readTree(text);
         } catch (JsonProcessingException e) {
             throw new IOException(JsonProblem.of(e).toString(), e);
         }

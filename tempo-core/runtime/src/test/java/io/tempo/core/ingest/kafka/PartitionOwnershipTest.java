@@ -2,6 +2,8 @@ package io.tempo.core.ingest.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.testing.Ownerships;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.Collections;
@@ -27,7 +29,7 @@ final class PartitionOwnershipTest {
 
     @Test
     void partitionsWithoutALiveStoreStayAlone() {
-        assertThat(PartitionOwnership.withoutOwners(2).groups(9))
+        assertThat(Ownerships.withoutOwners(2).groups(9))
                 .isEqualTo(List.of(List.of(0), List.of(1)));
     }
 }

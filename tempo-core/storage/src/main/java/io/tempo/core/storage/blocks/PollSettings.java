@@ -54,19 +54,4 @@ public record PollSettings(
             emptyTenantDeletionAge = Duration.ofHours(12);
         }
     }
-
-    /** The same with another interval. */
-    public PollSettings withInterval(Duration other) {
-        return new PollSettings(
-                other,
-                concurrency,
-                tenantConcurrency,
-                fallback,
-                staleTenantIndex,
-                jitter,
-                tolerateConsecutiveErrors,
-                tolerateTenantFailures,
-                deleteEmptyTenants,
-                emptyTenantDeletionAge);
-    }
 }

@@ -2,7 +2,6 @@ package io.tempo.core.storage.blocks;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -11,6 +10,7 @@ import com.github.luben.zstd.ZstdInputStream;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
+import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
 
 import java.io.ByteArrayInputStream;
@@ -38,8 +38,6 @@ final class TenantIndexCodec {
 
     /** Room for about two million blocks. */
     static final int MAX_BYTES = 512 << 20;
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private TenantIndexCodec() {}
 
@@ -82,7 +80,7 @@ final class TenantIndexCodec {
     static TenantIndex readJson(byte[] bytes, String key) throws IOException {
         JsonNode document;
         try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
-            document = JSON.readTree(readAll(in, key));
+            document = Json.MAPPER.readTree(readAll(in, key));
         } catch (JsonProcessingException e) {
             throw new DamagedBlockException(key + " is not valid JSON: " + JsonProblem.of(e), e);
         } catch (DamagedBlockException e) {

@@ -2,10 +2,10 @@ package io.tempo.core.storage.lease;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
+import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
 
 import java.io.IOException;
@@ -22,7 +22,6 @@ import java.util.function.Consumer;
  */
 record StoredState(ObjectNode document) {
 
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final String LEASE = "lease";
     private static final String STATE = "state";
 
@@ -37,7 +36,7 @@ record StoredState(ObjectNode document) {
     static StoredState read(byte[] json, String key) throws IOException {
         String problem = "expected a JSON object whose \"state\" is an object";
         try {
-            if (JSON.readTree(json) instanceof ObjectNode document
+            if (Json.MAPPER.readTree(json) instanceof ObjectNode document
                     && (!document.has(STATE) || document.get(STATE).isObject())) {
                 return new StoredState(document);
             }
@@ -50,7 +49,7 @@ record StoredState(ObjectNode document) {
 
     byte[] bytes() {
         try {
-            return JSON.writeValueAsBytes(document);
+            return Json.MAPPER.writeValueAsBytes(document);
         } catch (JsonProcessingException e) {
             throw new IllegalStateException(e);
         }

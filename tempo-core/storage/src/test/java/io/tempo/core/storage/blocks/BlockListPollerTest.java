@@ -327,7 +327,10 @@ class BlockListPollerTest {
                         }
                     }
                 });
-        PollSettings often = PollSettings.DEFAULTS.withInterval(Duration.ofMillis(1));
+        PollSettings often =
+                new PollSettings(
+                        Duration.ofMillis(1), 1, 1, true, Duration.ZERO, Duration.ZERO, 1, 1, false,
+                        Duration.ofHours(12));
         try (BlockListPoller running = poller(often, true)) {
             running.start();
             assertThat(wentOn.await(30, TimeUnit.SECONDS)).isTrue();

@@ -1,11 +1,11 @@
-package io.tempo.app.process;
+package io.tempo.app.status;
 
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.core.server.AdminRoutes;
 
 /** Configuration and limits, for {@code /status/config} and {@code /status/runtime_config}. */
-record StatusPages(LoadedConfig loaded, Overrides overrides) implements AdminRoutes.ConfigPages {
+public record StatusPages(LoadedConfig loaded, Overrides overrides) implements AdminRoutes.ConfigPages {
 
     @Override
     public String config(String mode) {

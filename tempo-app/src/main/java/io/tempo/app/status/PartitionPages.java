@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.status;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.blockbuilder.BlockBuilder;
 import io.tempo.blockbuilder.BlockBuilderStatus;
+import io.tempo.core.config.IngestConfig;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
 import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.ingest.kafka.LiveStoreStatus;
@@ -30,7 +31,7 @@ import java.util.function.Supplier;
  * <p>Keys {@code id}, {@code state}, {@code corrupted}, {@code state_change_locked} and {@code
  * owner_ids} are the reference's.
  */
-final class PartitionPages {
+public final class PartitionPages {
 
     private static final String PATH = "/partition-ring";
 
@@ -47,19 +48,19 @@ final class PartitionPages {
     private final String topic;
     private final Clock clock;
 
-    PartitionPages(Shell shell) {
-        survey = new SpanLogSurvey(shell.config().ingest().kafka(), shell.clock());
-        topic = shell.config().ingest().kafka().topic();
-        clock = shell.clock();
+    public PartitionPages(IngestConfig.Kafka kafka, Clock clock) {
+        this.survey = new SpanLogSurvey(kafka, clock);
+        this.topic = kafka.topic();
+        this.clock = clock;
     }
 
     /** The live-stores of these partitions, as Kafka knows them. */
-    StatusPage liveStores() {
+    public StatusPage liveStores() {
         return LiveStoreRing.page(survey::now, SpanLogStatus::ownership, clock);
     }
 
     /** For a process that asks live-stores: those that it knows have the partitions. */
-    StatusPage liveStores(PartitionOwners owners) {
+    public StatusPage liveStores(PartitionOwners owners) {
         return LiveStoreRing.page(survey::now, status -> ownership(owners, status), clock);
     }
 
@@ -69,7 +70,7 @@ final class PartitionPages {
     }
 
     /** For a process that asks live-stores: owners are those that it knows. */
-    StatusPage owners(PartitionOwners owners) {
+    public StatusPage owners(PartitionOwners owners) {
         return page(
                 "Partitions and their live-stores",
                 () -> {
@@ -139,7 +140,7 @@ final class PartitionPages {
     }
 
     /** The partitions that a block-builder makes blocks of. */
-    StatusPage builder(BlockBuilder builder) {
+    public StatusPage builder(BlockBuilder builder) {
         return page("Partitions of this block-builder", () -> content(builder));
     }
 
@@ -169,7 +170,7 @@ final class PartitionPages {
     }
 
     /** The partitions that a distributor writes to. */
-    StatusPage written(KafkaSpanSink sink) {
+    public StatusPage written(KafkaSpanSink sink) {
         return page(
                 "Partitions of the span log",
                 () -> {
@@ -189,7 +190,7 @@ final class PartitionPages {
      *
      * @param problem why it reads nothing, if so
      */
-    StatusPage read(Supplier<Optional<String>> problem) {
+    public StatusPage read(Supplier<Optional<String>> problem) {
         return page(
                 "Partitions of the span log",
                 () -> {
@@ -200,7 +201,7 @@ final class PartitionPages {
     }
 
     /** What a live-store knows of its own. */
-    StatusPage liveStore(KafkaLiveStore store) {
+    public StatusPage liveStore(KafkaLiveStore store) {
         return page("Partitions of this live-store", () -> content(store.status()));
     }
 

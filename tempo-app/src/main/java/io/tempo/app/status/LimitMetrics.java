@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.status;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /** The limits of the configuration and of the runtime file as gauges, with Tempo's names. */
-final class LimitMetrics {
+public final class LimitMetrics {
 
     private static final Map<String, ToDoubleFunction<Limits>> LIMITS =
             Map.of(
@@ -32,7 +32,7 @@ final class LimitMetrics {
      *
      * @param maxTenants entries of the runtime file that are shown
      */
-    static void bind(Overrides overrides, PrometheusMeterRegistry metrics, int maxTenants) {
+    public static void bind(Overrides overrides, PrometheusMeterRegistry metrics, int maxTenants) {
         LIMITS.forEach(
                 (name, limit) ->
                         Gauge.builder(

@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.status;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;

@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.status;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.linecorp.armeria.common.HttpMethod;
@@ -6,11 +6,13 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.Admission;
+import io.tempo.core.server.PlainText;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +28,7 @@ import java.util.concurrent.TimeUnit;
  * the request, and the live-store serves its partitions until it stops. Both states are files, so
  * they survive a restart. Thread-safe.
  */
-final class DownscaleHooks implements AutoCloseable {
+public final class DownscaleHooks implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DownscaleHooks.class);
 
@@ -37,24 +39,21 @@ final class DownscaleHooks implements AutoCloseable {
         HttpResponse serve(HttpMethod method) throws IOException;
     }
 
-    private DownscaleHooks(Path folder) {
+    public DownscaleHooks(Path folder) {
         inactive = folder.resolve("partition-inactive");
         prepared = folder.resolve("downscale-prepared");
     }
 
-    /** Adds the routes; call before {@link Shell#listen}. */
-    static DownscaleHooks add(Shell shell) {
-        DownscaleHooks hooks = new DownscaleHooks(shell.config().liveStore().shutdownMarkerDir());
-        hooks.register(shell, "/live-store/prepare-partition-downscale", hooks::partition);
-        hooks.register(shell, "/live-store/prepare-downscale", hooks::instance);
-        return shell.serving("downscale-hooks", hooks);
+    /** Adds the routes. */
+    public void register(ServerBuilder http) {
+        register(http, "/live-store/prepare-partition-downscale", this::partition);
+        register(http, "/live-store/prepare-downscale", this::instance);
     }
 
-    private void register(Shell shell, String path, Hook hook) {
+    private void register(ServerBuilder http, String path, Hook hook) {
         HttpService service =
                 (ctx, _) -> HttpResponse.of(() -> serve(hook, ctx), ctx.blockingTaskExecutor());
-        shell.http()
-                .route()
+        http.route()
                 .path(path)
                 .methods(HttpMethod.GET, HttpMethod.POST, HttpMethod.DELETE)
                 .build(Access.OPERATOR.apply(service));
@@ -67,7 +66,7 @@ final class DownscaleHooks implements AutoCloseable {
         try {
             return hook.serve(ctx.method());
         } catch (IOException e) {
-            return text(
+            return PlainText.line(
                     HttpStatus.INTERNAL_SERVER_ERROR,
                     FileFailure.of("live_store.shutdown_marker_dir", e).getMessage());
         }
@@ -93,14 +92,14 @@ final class DownscaleHooks implements AutoCloseable {
 
     private HttpResponse instance(HttpMethod method) throws IOException {
         if (method == HttpMethod.GET) {
-            return text(HttpStatus.OK, isPrepared() ? "set" : "unset");
+            return PlainText.line(HttpStatus.OK, isPrepared() ? "set" : "unset");
         }
         if (method == HttpMethod.DELETE) {
             Files.deleteIfExists(prepared);
         } else if (Files.exists(inactive)) {
             create(prepared);
         } else {
-            return text(
+            return PlainText.line(
                     HttpStatus.CONFLICT, "first POST to /live-store/prepare-partition-downscale");
         }
         return HttpResponse.of(HttpStatus.NO_CONTENT);
@@ -113,12 +112,8 @@ final class DownscaleHooks implements AutoCloseable {
         }
     }
 
-    private static HttpResponse text(HttpStatus status, String line) {
-        return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, line + "\n");
-    }
-
     /** Whether the next stop is a permanent removal. */
-    boolean isPrepared() {
+    public boolean isPrepared() {
         return Files.exists(prepared);
     }
 

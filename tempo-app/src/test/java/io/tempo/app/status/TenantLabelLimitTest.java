@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,9 +11,25 @@ import org.junit.jupiter.api.Test;
 final class TenantLabelLimitTest {
 
     @Test
+    void aTenantThatIsGoneLeavesItsGaugeToALaterOne() {
+        PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        TenantLabelLimit.install(registry, 2);
+        for (int t = 0; t < 100; t++) {
+            registry.counter("spans_total", "tenant", "t" + t).increment();
+            Gauge gauge =
+                    Gauge.builder("traces", () -> 7).tag("tenant", "t" + t).register(registry);
+            if (t < 99) {
+                registry.remove(gauge);
+            }
+        }
+        assertThat(registry.scrape().lines().filter(line -> line.startsWith("traces")))
+                .containsExactly("traces{tenant=\"t99\"} 7.0");
+    }
+
+    @Test
     void laterTenantsShareTheirCountersAndHaveNoGauges() {
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-        registry.config().meterFilter(new TenantLabelLimit(2));
+        TenantLabelLimit.install(registry, 2);
         for (int t = 0; t < 100; t++) {
             registry.counter("spans_total", "tenant", "t" + t, "reason", "r").increment(3);
             registry.counter("queries_total", "user", "t" + t).increment();

@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.status;
 
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.server.ServerBuilder;
@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** {@code grpc.health.v1.Health/Check}: SERVING once the process is ready. */
-final class GrpcHealth extends RawUnaryGrpcService {
+public final class GrpcHealth extends RawUnaryGrpcService {
 
     private static final int MAX_MESSAGE = 4096;
     private static final byte[] SERVING = {8, 1};
@@ -27,7 +27,7 @@ final class GrpcHealth extends RawUnaryGrpcService {
         this.readiness = readiness;
     }
 
-    static void register(ServerBuilder server, Readiness readiness) {
+    public static void register(ServerBuilder server, Readiness readiness) {
         server.service(
                 "/grpc.health.v1.Health/Check", Access.OPEN.apply(new GrpcHealth(readiness)));
     }

@@ -1,4 +1,4 @@
-package io.tempo.app.process;
+package io.tempo.app.status;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -10,11 +10,11 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The live-stores and partitions that a process knows, named as the metrics of Tempo's rings. */
-final class RingMetrics {
+public final class RingMetrics {
 
     private RingMetrics() {}
 
-    static void bind(PartitionOwners owners, MeterRegistry metrics) {
+    public static void bind(PartitionOwners owners, MeterRegistry metrics) {
         Supplier<Stream<List<LiveStoreMember>>> partitions =
                 () -> owners.ownership().owners().stream();
         Gauge.builder(

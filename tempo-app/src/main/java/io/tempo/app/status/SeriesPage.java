@@ -1,16 +1,17 @@
-package io.tempo.app.process;
+package io.tempo.app.status;
 
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.overrides.Overrides;
 import io.tempo.core.server.Admission;
+import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestException;
 import io.tempo.metricsgen.MetricsGenerator;
 import io.tempo.metricsgen.scrape.ScrapePage;
@@ -19,9 +20,9 @@ import io.tempo.metricsgen.scrape.ScrapePage;
  * {@code /generator/metrics}: the series of a tenant for a Prometheus server, and for people. With
  * several tenants, {@code X-Scope-OrgID} or the parameter {@code tenant} selects one.
  */
-record SeriesPage(Shell shell, MetricsGenerator generator) implements HttpService {
+public record SeriesPage(Overrides overrides, MetricsGenerator generator) implements HttpService {
 
-    static final String PATH = "/generator/metrics";
+    public static final String PATH = "/generator/metrics";
 
     /** Prometheus sends this header with each scrape. */
     private static final String SCRAPES = "x-prometheus-scrape-timeout-seconds";
@@ -38,10 +39,9 @@ record SeriesPage(Shell shell, MetricsGenerator generator) implements HttpServic
                     e.code() == Status.Code.PERMISSION_DENIED
                             ? HttpStatus.FORBIDDEN
                             : HttpStatus.BAD_REQUEST;
-            return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, e.getMessage() + "\n");
+            return PlainText.line(status, e.getMessage());
         }
-        String traceIdLabel =
-                shell.tenants().overrides().forTenant(tenant).metricsGenerator().traceIdLabel();
+        String traceIdLabel = overrides.forTenant(tenant).metricsGenerator().traceIdLabel();
         return ScrapePage.answer(
                 headers,
                 traceIdLabel,
