@@ -81,7 +81,7 @@ final class UsageTrackerTest {
                 .collect(
                         Collectors.toMap(
                                 line -> line.replaceAll(".*\\{|,tenant=.*", ""),
-                                line -> Long.valueOf(line.replaceAll(".* ", ""))));
+                                line -> (long) Double.parseDouble(line.replaceAll(".* ", ""))));
     }
 
     @Test
@@ -95,7 +95,7 @@ final class UsageTrackerTest {
                         none + "team_name=\"platform\"",
                         none + "team_name=\"say \\\"x\\\"\\n\\\\\"");
         assertThat(series().values().stream().mapToLong(n -> n).sum()).isEqualTo(bytes);
-        assertThat(tracker.page(_ -> false)).hasLineCount(1);
+        assertThat(tracker.page(_ -> false)).isEmpty();
     }
 
     @Test
