@@ -167,6 +167,7 @@ final class JobRoundTrip {
                             InternalToken.NONE,
                             config.querier(),
                             0,
+                            0,
                             Duration.ofSeconds(1),
                             new Querier(store, NOTHING_RECENT)));
         }

@@ -1,5 +1,7 @@
 package io.tempo.querier;
 
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockReader;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.job.Job;
@@ -10,6 +12,7 @@ import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
 
 import java.io.IOException;
+import java.util.List;
 
 /** Does jobs on blocks and on recent data. Thread-safe. */
 public final class Querier implements JobRunner {
@@ -17,6 +20,7 @@ public final class Querier implements JobRunner {
     private final BlockStore store;
     private final JobRunner partitions;
     private final TableMemory memory;
+    private final ScanScheduler scheduler;
 
     /** A querier of a process that has all recent data itself. */
     public Querier(BlockStore store) {
@@ -33,18 +37,25 @@ public final class Querier implements JobRunner {
      * @param partitions does the jobs on partitions of the span log
      */
     public Querier(BlockStore store, JobRunner partitions) {
-        this(store, partitions, TableMemory.ofHeap());
+        this(store, partitions, TableMemory.ofHeap(), ScanScheduler.UNLIMITED);
     }
 
-    private Querier(BlockStore store, JobRunner partitions, TableMemory memory) {
+    private Querier(
+            BlockStore store, JobRunner partitions, TableMemory memory, ScanScheduler scheduler) {
         this.store = store;
         this.partitions = partitions;
         this.memory = memory;
+        this.scheduler = scheduler;
     }
 
     /** The same with this memory for tables; without, it is half of the heap. */
     public Querier with(TableMemory tables) {
-        return new Querier(store, partitions, tables);
+        return new Querier(store, partitions, tables, scheduler);
+    }
+
+    /** The same for blocks in a bucket, where it is given more jobs than there are processors. */
+    public Querier with(ScanScheduler scans) {
+        return new Querier(store, partitions, memory, scans);
     }
 
     @Override
@@ -54,13 +65,25 @@ public final class Querier implements JobRunner {
         }
         return switch (job.task()) {
             case Task.OfTables<?> task -> visitTables(task, job.scope(), control);
-            case Task.OfTraces<?> task ->
-                    TraceRun.of(task, control, memory, run -> visit(run, job.scope()));
+            case Task.OfTraces<?> task -> {
+                Scope scope = narrowed(job.scope(), task, control);
+                yield TraceRun.of(task, control, memory, run -> visit(run, scope));
+            }
         };
     }
 
+    /** In a bucket, asking one bloom filter after the other would take a request's time each. */
+    private Scope narrowed(Scope scope, Task.OfTraces<?> task, JobControl control) {
+        if (scheduler == ScanScheduler.UNLIMITED || !(scope instanceof Scope.Places places)) {
+            return scope;
+        }
+        List<BlockMeta> candidates =
+                new BloomLookups(store, scheduler).candidates(places.blocks(), task, control);
+        return new Scope.Places(places.recent(), candidates);
+    }
+
     private JobResult visitTables(Task.OfTables<?> task, Scope scope, JobControl control) {
-        return TableRun.of(task, control, memory, run -> visit(run, scope));
+        return TableRun.of(task, control, memory, scheduler, run -> visit(run, scope));
     }
 
     private void visit(TableRun run, Scope scope) {
@@ -86,17 +109,18 @@ public final class Querier implements JobRunner {
         if (run.isPast(stored.meta().endNanos())) {
             return;
         }
-        int rowGroups;
+        BlockReader block;
         try {
-            // What a meta counts beyond the file's row groups is not there.
-            rowGroups = Math.min(stored.toRowGroup(), store.open(stored.meta()).rowGroupCount());
+            block = store.open(stored.meta());
         } catch (IOException e) {
             run.unreadable(e);
             return;
         }
+        // What a meta counts beyond the file's row groups is not there.
+        int rowGroups = Math.min(stored.toRowGroup(), block.rowGroupCount());
         for (int g = stored.fromRowGroup(); g < rowGroups; g++) {
             int rowGroup = g;
-            run.visit(() -> store.open(stored.meta()).table(rowGroup));
+            run.scan(gate -> block.table(rowGroup, gate));
         }
     }
 

@@ -22,6 +22,7 @@ public final class TableMemory {
     private final long most;
     private final LongSupplier others;
     private final DecodedTraces traces;
+    private volatile LongSupplier reads = () -> 0;
 
     /** Held by the request at the head of the queue. */
     private final Semaphore next = new Semaphore(1, true);
@@ -102,14 +103,29 @@ public final class TableMemory {
         taken += bytes;
     }
 
+    /** The capacity, if nobody else holds any of it. */
+    long maxBytes() {
+        return most;
+    }
+
+    /** What other users leave of the capacity now. */
+    long availableBytes() {
+        return most - others.getAsLong();
+    }
+
+    /** Counts the stored bytes that scans have fetched for their tables. */
+    void countReads(LongSupplier bytes) {
+        reads = bytes;
+    }
+
     /** Bytes that tables hold now. */
     public synchronized long used() {
-        return taken;
+        return taken + reads.getAsLong();
     }
 
     /** Bytes that tables can take now without waiting. */
     public synchronized long free() {
-        return Math.max(0, most - others.getAsLong() - taken);
+        return Math.max(0, availableBytes() - used());
     }
 
     private synchronized void give(long bytes) {

@@ -1,6 +1,7 @@
 package io.tempo.querier;
 
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
@@ -24,14 +25,19 @@ final class TableRun {
     private final TableVisitor<?> visitor;
     private final JobControl control;
     private final TableMemory memory;
+    private final ScanScheduler scheduler;
+    private final Object query;
     private final SearchStats stats = new SearchStats();
     private final Unreadable unreadable = new Unreadable();
     private int tables;
 
-    private TableRun(Task.OfTables<?> task, JobControl control, TableMemory memory) {
+    private TableRun(
+            Task.OfTables<?> task, JobControl control, TableMemory memory, ScanScheduler scheduler) {
         this.visitor = task.begin(control);
         this.control = control;
         this.memory = memory;
+        this.scheduler = scheduler;
+        this.query = task.key();
     }
 
     /**
@@ -41,20 +47,36 @@ final class TableRun {
      */
     static JobResult of(
             Task.OfTables<?> task, JobControl control, TableMemory memory, Consumer<TableRun> visits) {
+        return of(task, control, memory, ScanScheduler.UNLIMITED, visits);
+    }
+
+    /** Likewise, taking turns with other jobs. */
+    static JobResult of(
+            Task.OfTables<?> task,
+            JobControl control,
+            TableMemory memory,
+            ScanScheduler scheduler,
+            Consumer<TableRun> visits) {
         try {
-            return once(task, control, memory, visits);
+            return new TableRun(task, control, memory, scheduler).run(visits);
         } catch (OutOfMemoryError e) {
+            // It cannot wait for a processor: those who have one wait for this memory.
             try (var _ = memory.takeAll(control::isCancelled)) {
-                return once(task, control, TableMemory.unlimited(), visits);
+                return new TableRun(task, control, TableMemory.unlimited(), ScanScheduler.UNLIMITED)
+                        .run(visits);
             }
         }
     }
 
-    private static JobResult once(
-            Task.OfTables<?> task, JobControl control, TableMemory memory, Consumer<TableRun> visits) {
-        TableRun run = new TableRun(task, control, memory);
-        visits.accept(run);
-        return run.result();
+    private JobResult run(Consumer<TableRun> visits) {
+        visits.accept(this);
+        return result();
+    }
+
+    /** Makes a table whose requests to object storage pass a gate. */
+    @FunctionalInterface
+    interface GatedOpener {
+        TraceTable open(ReadGate gate) throws IOException;
     }
 
     /** Makes a table, or reads it. */
@@ -86,22 +108,30 @@ final class TableRun {
         }
     }
 
+    /** As {@link #scan}, for a table in memory or on the local disk. */
+    void visit(Opener opener) {
+        scan(gate -> opener.open());
+    }
+
     /**
-     * Looks at a table, if it can still change the answer.
+     * Looks at a table, if it can still change the answer. Memory for its decoded columns is taken
+     * only when their bytes have arrived.
      *
      * @throws CancellationException if the job was cancelled
      */
-    void visit(Opener opener) {
+    void scan(GatedOpener opener) {
         if (visitor.isDone()) {
             return;
         }
         if (control.isCancelled()) {
             throw new CancellationException("the job was cancelled");
         }
-        try {
-            TraceTable table = opener.open();
-            long bytes = table.memoryBytes(visitor.needsAttributes());
+        try (ScanScheduler.Scan scan = scheduler.begin(query, control::isCancelled)) {
+            TraceTable table = opener.open(scan);
+            boolean decodes = !table.isRemote() || visitor.readAhead(table);
+            long bytes = decodes ? table.memoryBytes(visitor.needsAttributes()) : 0;
             try (var _ = memory.take(bytes, control::isCancelled)) {
+                scan.beginDecoding();
                 visitor.visit(table, stats);
             }
             tables++;

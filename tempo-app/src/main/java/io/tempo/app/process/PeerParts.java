@@ -33,7 +33,6 @@ import io.tempo.querier.Querier;
 import io.tempo.querier.TableMemory;
 import io.tempo.querier.frontend.FrontendMetrics;
 import io.tempo.querier.frontend.JobQueue;
-import io.tempo.querier.frontend.LocalWorkers;
 import io.tempo.querier.frontend.RecentSource;
 import io.tempo.querier.remote.LiveStoreServer;
 import io.tempo.querier.remote.PeerJobs;
@@ -179,12 +178,7 @@ final class PeerParts implements RecentParts {
         Querier querier =
                 new Querier(backend.store(), new PeerJobs(peer::roster, client, own)).with(tables);
         shell.serving(
-                "querier",
-                new LocalWorkers(
-                        queue,
-                        new MeasuredJobs(querier, shell),
-                        PROCESSORS + WAITING_JOBS,
-                        PROCESSORS));
+                "querier", Queriers.of(shell, querier, PROCESSORS).start(queue, WAITING_JOBS));
         shell.serving("job-queue", queue);
         FrontendApi.add(
                 shell,

@@ -3,7 +3,6 @@ package io.tempo.app.process;
 import io.tempo.app.status.PartitionPages;
 import io.tempo.app.status.RingMetrics;
 import io.tempo.core.config.Config;
-import io.tempo.core.config.StorageBackend;
 import io.tempo.core.ingest.kafka.PartitionOwners;
 import io.tempo.querier.Querier;
 import io.tempo.querier.remote.FrontendPullers;
@@ -35,23 +34,18 @@ final class QuerierProcess implements Composition {
         shell.page(pages.owners(owners));
         shell.page(pages.liveStores(owners));
         shell.listen();
+        int processors = Runtime.getRuntime().availableProcessors();
+        Queriers queriers =
+                Queriers.of(
+                        shell, querier, Math.min(processors, config.querier().maxConcurrentQueries()));
         FrontendPullers pullers =
                 FrontendPullers.open(
                         shell.internalToken(),
                         config.querier(),
-                        scans(config.storage().trace().backend()),
+                        queriers.scans(),
+                        queriers.waitingScans(),
                         config.server().gracefulShutdownTimeout(),
-                        new MeasuredJobs(querier, shell));
+                        queriers.runner());
         shell.intake("querier", pullers, pullers::unreadyReason);
-    }
-
-    /**
-     * Scans of blocks at a time of one query-frontend: as many as keep the processors busy, though
-     * some wait for object storage. More would all be slower; they wait better at the
-     * query-frontend, which gives short queries the first turn.
-     */
-    private static int scans(StorageBackend backend) {
-        int processors = Runtime.getRuntime().availableProcessors();
-        return backend == StorageBackend.LOCAL ? processors : 3 * processors;
     }
 }

@@ -6,10 +6,8 @@ import io.tempo.core.ingest.SpanSink;
 import io.tempo.livestore.LiveStore;
 import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.querier.Querier;
-import io.tempo.querier.TableMemory;
 import io.tempo.querier.frontend.FrontendMetrics;
 import io.tempo.querier.frontend.JobQueue;
-import io.tempo.querier.frontend.LocalWorkers;
 import io.tempo.querier.frontend.RecentSource;
 
 import java.io.IOException;
@@ -34,13 +32,9 @@ final class SingleProcessParts implements RecentParts {
         JobQueue queue =
                 new JobQueue(shell.config().queryFrontend().maxOutstandingPerTenant(), metrics);
         shell.memory().countLiveColumns(liveStore::memoryBytes);
-        TableMemory tables = shell.memory().tables();
-        shell.serving(
-                "querier",
-                new LocalWorkers(
-                        queue,
-                        new MeasuredJobs(new Querier(backend.store()).with(tables), shell),
-                        Runtime.getRuntime().availableProcessors()));
+        Querier querier = new Querier(backend.store()).with(shell.memory().tables());
+        int processors = Runtime.getRuntime().availableProcessors();
+        shell.serving("querier", Queriers.of(shell, querier, processors).start(queue, 0));
         shell.serving("job-queue", queue);
         FrontendApi.add(
                 shell,

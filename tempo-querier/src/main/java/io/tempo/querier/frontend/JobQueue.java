@@ -63,7 +63,7 @@ public final class JobQueue implements AutoCloseable {
      *
      * @param connected those that do jobs
      * @param free those that can take another one, the one that is next first
-     * @param freeForScans those of them that can take a {@linkplain Job#isScan scan}
+     * @param freeForScans those that can take a {@linkplain Job#isScan scan}, in the same order
      */
     record Room(
             List<Connection> connected, List<Connection> free, List<Connection> freeForScans) {
@@ -239,7 +239,16 @@ public final class JobQueue implements AutoCloseable {
      * @param scans how many of these may be {@linkplain Job#isScan scans}
      */
     public Connection connect(int slots, int scans, Worker worker) {
-        Connection connection = new Connection(scans, worker);
+        return connect(slots, scans, 0, worker);
+    }
+
+    /**
+     * Likewise, for a querier whose scans wait for a bucket most of the time.
+     *
+     * @param waitingScans how many scans it takes beyond its slots
+     */
+    public Connection connect(int slots, int scans, int waitingScans, Worker worker) {
+        Connection connection = new Connection(scans, waitingScans, worker);
         boolean tooLate;
         lock.lock();
         try {
@@ -262,14 +271,29 @@ public final class JobQueue implements AutoCloseable {
     /** A querier that takes jobs; {@link #close} when it does no more. Thread-safe. */
     public final class Connection implements AutoCloseable {
         private final int scans;
+        private final int waitingScans;
         private final Worker worker;
         private int slots;
         private int busy;
         private int scanning;
 
-        private Connection(int scans, Worker worker) {
+        private Connection(int scans, int waitingScans, Worker worker) {
             this.scans = scans;
+            this.waitingScans = waitingScans;
             this.worker = worker;
+        }
+
+        /** Scans take its slots only when those for waiting scans are full. */
+        private boolean hasFreeSlot() {
+            return busy - Math.min(scanning, waitingScans) < slots;
+        }
+
+        private boolean hasRoomForScan() {
+            return scanning < waitingScans || hasFreeSlot() && scanning - waitingScans < scans;
+        }
+
+        private int scanSlots() {
+            return slots == 0 ? 0 : Math.min(slots, scans) + waitingScans;
         }
 
         /** Says how many jobs it can do at a time from now on; it may have more at the moment. */
@@ -470,7 +494,8 @@ public final class JobQueue implements AutoCloseable {
     private Round newRound() {
         news = false;
         Room room = room();
-        return new Round(room, room.free().isEmpty() ? List.of() : turns.inOrder());
+        boolean isFull = room.free().isEmpty() && room.freeForScans().isEmpty();
+        return new Round(room, isFull ? List.of() : turns.inOrder());
     }
 
     /** Of those with room the one with the least to do; those with equally much take turns. */
@@ -482,15 +507,11 @@ public final class JobQueue implements AutoCloseable {
                 connected.add(querier);
             }
         }
-        List<Connection> free =
-                connected.stream()
-                        .filter(querier -> querier.busy < querier.slots)
-                        .sorted(Connection::compareLoad)
-                        .toList();
+        List<Connection> byLoad = connected.stream().sorted(Connection::compareLoad).toList();
         return new Room(
                 connected,
-                free,
-                free.stream().filter(querier -> querier.scanning < querier.scans).toList());
+                byLoad.stream().filter(Connection::hasFreeSlot).toList(),
+                byLoad.stream().filter(Connection::hasRoomForScan).toList());
     }
 
     /**
@@ -544,11 +565,11 @@ public final class JobQueue implements AutoCloseable {
         }
     }
 
-    /** How many of these may be {@linkplain Job#isScan scans}. */
+    /** How many {@linkplain Job#isScan scans} they take at a time. */
     int scanSlots() {
         lock.lock();
         try {
-            return queriers.stream().mapToInt(one -> Math.min(one.slots, one.scans)).sum();
+            return queriers.stream().mapToInt(Connection::scanSlots).sum();
         } finally {
             lock.unlock();
         }

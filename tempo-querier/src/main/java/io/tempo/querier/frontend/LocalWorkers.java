@@ -5,10 +5,12 @@ import io.tempo.querier.job.JobRunner;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
 
 /**
- * Queriers in the frontend's own process: threads that do jobs of its queue. As many run at a time
- * as there are threads; a job holds decoded columns, so this bounds memory as well as work.
+ * Queriers in the frontend's own process: threads that do jobs of its queue. The queue limits
+ * how many run at a time. They are platform threads, because a long scan on a virtual thread would
+ * keep requests from its carrier.
  */
 public final class LocalWorkers implements AutoCloseable {
 
@@ -23,11 +25,18 @@ public final class LocalWorkers implements AutoCloseable {
 
     /** Starts {@code width} workers, of which {@code scans} may scan blocks at a time. */
     public LocalWorkers(JobQueue queue, JobRunner runner, int width, int scans) {
+        this(queue, runner, width, scans, 0);
+    }
+
+    /** Likewise, with more workers for scans that wait for a bucket. */
+    public LocalWorkers(JobQueue queue, JobRunner runner, int width, int scans, int waitingScans) {
         this.runner = runner;
+        ThreadFactory factory = Thread.ofPlatform().daemon().name("querier-", 0).factory();
         this.threads =
-                Executors.newFixedThreadPool(
-                        width, Thread.ofPlatform().daemon().name("querier-", 0).factory());
-        this.connection = queue.connect(width, scans, new Threads());
+                waitingScans == 0
+                        ? Executors.newFixedThreadPool(width, factory)
+                        : Executors.newCachedThreadPool(factory);
+        this.connection = queue.connect(width, scans, waitingScans, new Threads());
     }
 
     private final class Threads implements JobQueue.Worker {

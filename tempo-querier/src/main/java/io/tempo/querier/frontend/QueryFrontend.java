@@ -6,7 +6,6 @@ import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
-import io.tempo.core.search.TraceOrder;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.traceql.metrics.PartialSeries;
@@ -25,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.DoubleSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -42,8 +42,11 @@ public final class QueryFrontend {
     /** Jobs on stored data that a search for the newest traces begins with. */
     private static final int NEWEST_JOBS = 2;
 
-    /** Less than a job takes that reads from a bucket: those begin almost at once. */
-    private static final long NEWEST_HEAD_START_NANOS = 5_000_000;
+    /** Jobs that a query for tags begins with; they may reach its limit. */
+    private static final int FIRST_TAG_JOBS = 4;
+
+    /** Jobs that a metrics query begins with; their results show how many fit in memory. */
+    private static final int FIRST_METRICS_JOBS = 32;
 
     private final SourceOpener opener;
     private final BlockSelector selector;
@@ -111,9 +114,7 @@ public final class QueryFrontend {
                         top::thresholdNanos,
                         config.search().concurrentJobs(),
                         attempts(),
-                        top.order() == TraceOrder.NEWEST
-                                ? newest(jobs)
-                                : QueryRun.HeadStart.NONE);
+                        newestFirst(jobs, () -> (double) top.size() / task.candidates()));
         session.run(
                 plan,
                 queue,
@@ -127,12 +128,16 @@ public final class QueryFrontend {
     }
 
     /** The jobs on the newest data, which often have enough traces. */
-    private static QueryRun.HeadStart newest(List<PlannedJob> jobs) {
+    private static RampUp newestFirst(List<PlannedJob> jobs, DoubleSupplier found) {
         int ofAnyTime = 0;
         while (ofAnyTime < jobs.size() && jobs.get(ofAnyTime).endNanos() == Long.MAX_VALUE) {
             ofAnyTime++;
         }
-        return new QueryRun.HeadStart(ofAnyTime + NEWEST_JOBS, NEWEST_HEAD_START_NANOS);
+        return rampUp(ofAnyTime + NEWEST_JOBS, found);
+    }
+
+    private static RampUp rampUp(int firstJobs, DoubleSupplier found) {
+        return new RampUp(firstJobs, RampUp.PATIENCE, job -> job.job().scope().isStored(), found);
     }
 
     /** Jobs on recent data, for traces of which spans have arrived since a moment. */
@@ -213,7 +218,8 @@ public final class QueryFrontend {
                         true, // sums of floats depend on their order, if only a little
                         () -> 0,
                         config.metrics().concurrentJobs(),
-                        attempts());
+                        attempts(),
+                        rampUp(FIRST_METRICS_JOBS, () -> 0));
         session.run(
                 plan,
                 queue,
@@ -350,7 +356,8 @@ public final class QueryFrontend {
                         true, // values are kept in order of first sight, up to a limit
                         () -> 0,
                         config.search().concurrentJobs(),
-                        attempts());
+                        attempts(),
+                        rampUp(FIRST_TAG_JOBS, () -> tags.isFull.test(collector) ? 1 : 0));
         Supplier<TagAnswer<C>> soFar = () -> new TagAnswer<>(collector, session.work());
         session.run(plan, queue, run -> partial.changed(soFar));
         return soFar.get();

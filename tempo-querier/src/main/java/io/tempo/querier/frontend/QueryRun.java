@@ -41,6 +41,9 @@ final class QueryRun implements JobQueue.Source {
     /** And the memory that they may take, about; one result may always wait. */
     private static final long MAX_UNMERGED_BYTES = 32 << 20;
 
+    /** A querier may have this many jobs of a query however large their results are. */
+    private static final int LEAST_JOBS_PER_QUERIER = 8;
+
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private volatile Plan plan;
@@ -72,14 +75,8 @@ final class QueryRun implements JobQueue.Source {
     /** Jobs that may be handed out: up to this one. */
     private int released;
 
-    /**
-     * A time in which only the first jobs may begin, because after them no others may be needed.
-     *
-     * @param nanos the others begin after that time at the latest
-     */
-    record HeadStart(int jobs, long nanos) {
-        static final HeadStart NONE = new HeadStart(Integer.MAX_VALUE, 0);
-    }
+    /** Memory of the largest result so far. */
+    private long largestBytes;
 
     /**
      * What to do.
@@ -100,7 +97,7 @@ final class QueryRun implements JobQueue.Source {
             LongSupplier floorNanos,
             int concurrency,
             int attempts,
-            HeadStart headStart) {
+            RampUp rampUp) {
 
         /** Nothing to do. */
         private static final Plan OVER =
@@ -123,7 +120,7 @@ final class QueryRun implements JobQueue.Source {
                     floorNanos,
                     concurrency,
                     attempts,
-                    HeadStart.NONE);
+                    RampUp.none());
         }
     }
 
@@ -139,7 +136,7 @@ final class QueryRun implements JobQueue.Source {
         this.incomplete = incomplete;
         this.jobs = plan.jobs().size();
         this.pending = plan.jobs().stream().mapToInt(PlannedJob::pieces).toArray();
-        this.released = Math.min(plan.headStart().jobs(), pending.length);
+        this.released = Math.min(plan.rampUp().released(), pending.length);
     }
 
     // ---- handing out ----
@@ -148,7 +145,7 @@ final class QueryRun implements JobQueue.Source {
     public JobQueue.Offer next(JobQueue.Room room) {
         lock.lock();
         try {
-            if (stopped || underWay.size() >= plan.concurrency()) {
+            if (stopped || underWay.size() >= concurrency(room)) {
                 return null;
             }
             Attempt attempt = nextAgain(room);
@@ -180,6 +177,13 @@ final class QueryRun implements JobQueue.Source {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** If one job is slow, the results of all others that are under way may have to wait for it. */
+    private long concurrency(JobQueue.Room room) {
+        long fitting = MAX_UNMERGED_BYTES / Math.max(1, largestBytes);
+        long least = (long) LEAST_JOBS_PER_QUERIER * room.connected().size();
+        return Math.min(plan.concurrency(), Math.max(fitting, least));
     }
 
     /** The first job to do again for which the right querier has room. */
@@ -283,6 +287,7 @@ final class QueryRun implements JobQueue.Source {
                     bytes = size;
                     finished.add(this);
                     unmergedBytes += size;
+                    largestBytes = Math.max(largestBytes, size);
                 }
                 underWay.remove(this);
                 changed.signalAll();
@@ -376,9 +381,10 @@ final class QueryRun implements JobQueue.Source {
     void await(JobQueue.Admission admission, Runnable merged) throws InterruptedException {
         admission.add(this);
         try {
-            if (released < pending.length) {
-                merge(plan.headStart().nanos(), merged);
-                releaseAll();
+            while (released < pending.length) {
+                merge(plan.rampUp().patience().toNanos(), merged);
+                plan.rampUp().waited();
+                release();
             }
             merge(Long.MAX_VALUE, merged);
         } finally {
@@ -401,16 +407,22 @@ final class QueryRun implements JobQueue.Source {
                 queue.wakeUp();
             }
             plan.merge().accept(attempt.job, attempt.result);
+            plan.rampUp().merged(attempt.job);
+            release();
             query.explanation().done(attempt.job, attempt.result.work());
             merged.run();
         }
     }
 
-    /** Ends the head start of the first jobs. */
-    private void releaseAll() {
+    /** Lets further jobs begin, if the ramp-up says so. */
+    private void release() {
+        int jobsToRelease = Math.min(plan.rampUp().released(), pending.length);
+        if (jobsToRelease == released) {
+            return;
+        }
         lock.lock();
         try {
-            released = pending.length;
+            released = jobsToRelease;
         } finally {
             lock.unlock();
         }

@@ -28,6 +28,11 @@ public sealed interface Scope {
         };
     }
 
+    /** Whether all of it is blocks in object storage, which never change. */
+    default boolean isStored() {
+        return this instanceof StoredBlock || this instanceof Places && !isOfView();
+    }
+
     /** How many partitions of the span log it has; 0 if it is other data. */
     default int partitionCount() {
         return this instanceof Partitions partitions ? partitions.numbers().size() : 0;

@@ -14,6 +14,7 @@ import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -175,6 +176,11 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     }
 
     @Override
+    public Object key() {
+        return List.of("search", question, limits.traces(), limits.spansPerSpanSet());
+    }
+
+    @Override
     public TableVisitor<Answer.Traces> begin(JobControl control) {
         SearchRequest request =
                 new SearchRequest(
@@ -187,8 +193,15 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                         order, candidates(), control::floorNanos, limits.maxBytes(), wanted);
         return new TableVisitor<>() {
             @Override
+            public boolean readAhead(TraceTable table) {
+                return top.mayGainFrom(table) && search.readAhead(table, request);
+            }
+
+            @Override
             public void visit(TraceTable table, SearchStats stats) {
-                search.evaluate(table, request, top, stats);
+                if (top.mayGainFrom(table)) {
+                    search.evaluate(table, request, top, stats);
+                }
             }
 
             @Override

@@ -10,6 +10,8 @@ import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.PartialSeries;
 
+import java.util.List;
+
 /** What a metrics query counts and measures. Immutable. */
 public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
@@ -62,9 +64,21 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     }
 
     @Override
+    public Object key() {
+        MetricsRequest request = plan.request();
+        long step = request.instant() ? 0 : request.axis().stepNanos();
+        return List.of("series", query, step, request.maxExemplars());
+    }
+
+    @Override
     public TableVisitor<Answer.Series> begin(JobControl control) {
         PartialSeries all = plan.empty();
         return new TableVisitor<>() {
+            @Override
+            public boolean readAhead(TraceTable table) {
+                return plan.readAhead(table);
+            }
+
             @Override
             public void visit(TraceTable table, SearchStats stats) {
                 all.add(plan.evaluate(table, stats, control::isCancelled));

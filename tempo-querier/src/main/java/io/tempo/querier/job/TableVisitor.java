@@ -6,6 +6,13 @@ import io.tempo.core.traceql.engine.SearchStats;
 /** One job's answer in the making. For one thread. */
 public interface TableVisitor<A extends Answer> {
 
+    /**
+     * {@linkplain TraceTable#readAhead Reads ahead} what {@link #visit} needs.
+     *
+     * @return false if that will decode no column, mostly because the table has nothing to find
+     */
+    boolean readAhead(TraceTable table);
+
     /** Looks at a table; what was looked at is added to {@code stats}. */
     void visit(TraceTable table, SearchStats stats);
 

@@ -7,6 +7,7 @@ import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.traceql.engine.SearchStats;
 
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -60,10 +61,20 @@ public record TagNamesTask(
     }
 
     @Override
+    public Object key() {
+        return List.of("names", scopes, filter.text(), limitPerScope, maxBytes);
+    }
+
+    @Override
     public TableVisitor<Answer.Names> begin(JobControl control) {
         TagNames names = collector();
         SearchRequest request = new SearchRequest(startNanos, endNanos, 0, control::isCancelled);
         return new TableVisitor<>() {
+            @Override
+            public boolean readAhead(TraceTable table) {
+                return names.readAhead(table, request);
+            }
+
             @Override
             public void visit(TraceTable table, SearchStats stats) {
                 names.collect(table, request, stats);

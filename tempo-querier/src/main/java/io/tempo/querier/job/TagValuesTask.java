@@ -7,6 +7,8 @@ import io.tempo.core.search.TagValues;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.engine.SearchStats;
 
+import java.util.List;
+
 /**
  * The values of a tag.
  *
@@ -54,10 +56,20 @@ public record TagValuesTask(
     }
 
     @Override
+    public Object key() {
+        return List.of("values", field.text(), filter.text(), limit, maxBytes);
+    }
+
+    @Override
     public TableVisitor<Answer.Values> begin(JobControl control) {
         TagValues values = collector();
         SearchRequest request = new SearchRequest(startNanos, endNanos, 0, control::isCancelled);
         return new TableVisitor<>() {
+            @Override
+            public boolean readAhead(TraceTable table) {
+                return values.readAhead(table, request);
+            }
+
             @Override
             public void visit(TraceTable table, SearchStats stats) {
                 values.collect(table, request, stats);

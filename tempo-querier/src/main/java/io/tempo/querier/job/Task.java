@@ -43,6 +43,9 @@ public sealed interface Task<A extends Answer> {
         /** What a row group must have to change the answer. */
         Condition condition();
 
+        /** What is asked, apart from the window: equal for tasks that ask the same. */
+        Object key();
+
         /** Begins an answer. */
         TableVisitor<A> begin(JobControl control);
     }

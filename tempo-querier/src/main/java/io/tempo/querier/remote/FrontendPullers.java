@@ -60,6 +60,7 @@ public final class FrontendPullers implements AutoCloseable {
      *     frontends than that, each has one that may have to wait for another's
      * @param perFrontend jobs of each frontend at a time instead; 0 to share {@code maxConcurrent}
      * @param scans how many jobs of each frontend may scan blocks at a time; 0 for all
+     * @param waitingScans further scans of each frontend, which mostly wait for a bucket
      * @param drainTime how long jobs under way may take when this is closed
      * @param backoff between attempts to connect to one frontend
      */
@@ -70,6 +71,7 @@ public final class FrontendPullers implements AutoCloseable {
             int maxConcurrent,
             int perFrontend,
             int scans,
+            int waitingScans,
             Duration drainTime,
             BackoffConfig backoff) {}
 
@@ -81,7 +83,7 @@ public final class FrontendPullers implements AutoCloseable {
         this.runner = runner;
         var threads = Thread.ofPlatform().daemon().name("querier-", 0).factory();
         this.workers =
-                settings.perFrontend() == 0
+                settings.perFrontend() == 0 && settings.waitingScans() == 0
                         ? Executors.newFixedThreadPool(settings.maxConcurrent(), threads)
                         : Executors.newCachedThreadPool(threads);
         this.refresher = Thread.ofVirtual().name("frontend-discovery").start(this::keepCurrent);
@@ -91,13 +93,18 @@ public final class FrontendPullers implements AutoCloseable {
      * Begins to look for frontends.
      *
      * @param scans how many jobs of each frontend may scan blocks at a time; 0 for all
+     * @param waitingScans further scans of each frontend, which mostly wait for a bucket
      * @param drainTime how long jobs under way may take when this is closed
      * @throws IllegalArgumentException if the addresses are none
      * @throws IOException naming a file of certificates that cannot be used
      */
     public static FrontendPullers open(
             InternalToken token,
-            QuerierConfig config, int scans, Duration drainTime, JobRunner runner)
+            QuerierConfig config,
+            int scans,
+            int waitingScans,
+            Duration drainTime,
+            JobRunner runner)
             throws IOException {
         QuerierConfig.FrontendWorker worker = config.frontendWorker();
         List<String> addresses = FrontendAddresses.of(worker);
@@ -112,6 +119,7 @@ public final class FrontendPullers implements AutoCloseable {
                         config.maxConcurrentQueries(),
                         worker.matchMaxConcurrent() ? 0 : Math.max(1, worker.parallelism()),
                         scans,
+                        waitingScans,
                         drainTime,
                         worker.grpcClientConfig().backoffConfig());
         GrpcChannels channels =
@@ -216,6 +224,7 @@ public final class FrontendPullers implements AutoCloseable {
                         settings.querier(),
                         slots,
                         settings.scans(),
+                        settings.waitingScans(),
                         settings.backoff()),
                 channels,
                 runner,

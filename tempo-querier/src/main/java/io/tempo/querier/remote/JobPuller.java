@@ -53,10 +53,23 @@ public final class JobPuller implements AutoCloseable {
      * @param slots jobs at a time, to begin with
      * @param scans how many of them may be {@linkplain io.tempo.querier.job.Job#isScan scans}; 0
      *     for all
+     * @param waitingScans scans beyond the slots, which mostly wait for a bucket
      * @param backoff how long to wait before the next attempt to connect
      */
     public record Settings(
-            Endpoint frontend, String querier, int slots, int scans, BackoffConfig backoff) {}
+            Endpoint frontend,
+            String querier,
+            int slots,
+            int scans,
+            int waitingScans,
+            BackoffConfig backoff) {
+
+        /** A querier whose blocks are on a local disk. */
+        public Settings(
+                Endpoint frontend, String querier, int slots, int scans, BackoffConfig backoff) {
+            this(frontend, querier, slots, scans, 0, backoff);
+        }
+    }
 
     /**
      * Begins to connect.
@@ -164,6 +177,7 @@ public final class JobPuller implements AutoCloseable {
                                                 .setQuerier(settings.querier())
                                                 .setSlots(offered)
                                                 .setScans(settings.scans())
+                                                .setWaitingScans(settings.waitingScans())
                                                 .setMaxMessageBytes(channels.maxReceiveBytes()))
                                 .build());
             }

@@ -155,7 +155,9 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
                             .setHello(
                                     FrontendHello.newBuilder().setMaxMessageBytes(maxMessageBytes))
                             .build());
-            JobQueue.Connection connected = queue.connect(hello.getSlots(), scans(hello), this);
+            int waitingScans = Math.clamp(hello.getWaitingScans(), 0, MAX_SLOTS);
+            JobQueue.Connection connected =
+                    queue.connect(hello.getSlots(), scans(hello), waitingScans, this);
             synchronized (this) {
                 connection = connected;
                 if (!ended) {

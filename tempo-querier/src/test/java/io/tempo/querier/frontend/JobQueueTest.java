@@ -146,6 +146,21 @@ final class JobQueueTest {
     }
 
     @Test
+    void scansThatWaitForABucketLeaveTheSlotsToOtherJobs() throws Exception {
+        kit = new FrontendKit();
+        Keeping querier = new Keeping();
+        kit.queue.connect(2, 1, 4, querier);
+        search();
+        for (int i = 0; i < 5; i++) {
+            assertThat(querier.jobs.take().job().isScan()).isTrue();
+        }
+        clients.submit(() -> kit.traceText("05a75880396414a07157386fe8887b38"));
+        JobQueue.Assignment lookUp = querier.jobs.take();
+        assertThat(lookUp.job().isScan()).isFalse();
+        doJob(lookUp);
+    }
+
+    @Test
     void aQuerierWithLessToDoIsNext() throws Exception {
         kit = new FrontendKit();
         Keeping busy = new Keeping();

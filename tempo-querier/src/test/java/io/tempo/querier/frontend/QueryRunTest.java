@@ -170,13 +170,17 @@ final class QueryRunTest {
                         () -> 0,
                         50,
                         1,
-                        new QueryRun.HeadStart(2, nanos)));
+                        new RampUp(
+                                2,
+                                Duration.ofNanos(nanos),
+                                job -> true,
+                                () -> 1)));
     }
 
     @Test
     void noOtherJobsBeginIfTheFirstHaveFoundEnough() throws Exception {
         CompletableFuture<Void> query =
-                runWithHeadStart(TimeUnit.HOURS.toNanos(1), job -> merged.size() < 2);
+                runWithHeadStart(TimeUnit.HOURS.toNanos(1), job -> merged.isEmpty());
         given.take().succeed(DONE);
         given.take().succeed(DONE);
         query.join();

@@ -91,6 +91,7 @@ final class FrontendPullersTest {
                                 maxConcurrent,
                                 perFrontend,
                                 0,
+                                0,
                                 LONG,
                                 config.backoffConfig()),
                         this::resolve,
@@ -291,7 +292,7 @@ final class FrontendPullersTest {
                                 "querier: {frontend_worker: {frontend_address: %s}}"
                                         .formatted(address))
                         .querier();
-        FrontendPullers.open(InternalToken.NONE, config, 0, LONG, new Querier(first.store));
+        FrontendPullers.open(InternalToken.NONE, config, 0, 0, LONG, new Querier(first.store));
     }
 
     @Test

@@ -4,7 +4,10 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
 
+import java.util.Collection;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Traces as columns, the shape that TraceQL is evaluated on: some live spans, or a row group of a
@@ -99,6 +102,47 @@ public interface TraceTable {
         return true;
     }
 
+    /** Whether some owner may have the attribute. May say yes wrongly, never no. */
+    default boolean mayHave(AttributeScope scope, String key) {
+        return true;
+    }
+
+    /**
+     * Whether some owner may have a wanted number as (an element of) its value of the attribute.
+     * May say yes wrongly, never no.
+     *
+     * @param mayBeWanted whether a range of integers has any that is wanted
+     */
+    default boolean mayHaveNumber(AttributeScope scope, String key, Predicate<Bounds> mayBeWanted) {
+        return true;
+    }
+
+    /** The range of a column's numbers, if that is known without reading them. */
+    default Optional<Bounds> bounds(NumberField field) {
+        return Optional.empty();
+    }
+
+    /** The texts of an attribute, if it has no other values and a dictionary lists them. */
+    default Optional<ByteStrings> distinctTexts(AttributeScope scope, String key) {
+        return Optional.empty();
+    }
+
+    /** For each span some time in the step in which it starts; may be cheaper than exact ones. */
+    default long[] coarseStarts(TableColumn.CoarseStarts steps) {
+        return numbers(NumberField.SPAN_START);
+    }
+
+    /** Whether each read is a request to object storage, so that {@link #readAhead} pays. */
+    default boolean isRemote() {
+        return false;
+    }
+
+    /**
+     * Fetches the stored bytes of columns with parallel requests, and decodes nothing. Only a hint:
+     * other columns can still be read, each with a wait of its own.
+     */
+    default void readAhead(Collection<? extends TableColumn> columns) {}
+
     /** Counts per service of one stored trace. */
     ServiceStats serviceStats(int trace);
 
@@ -127,7 +171,7 @@ public interface TraceTable {
     /**
      * Columns of numbers. Times are unix nanoseconds, durations nanoseconds that wrap as unsigned.
      */
-    enum NumberField {
+    enum NumberField implements TableColumn {
         /** Owner: trace. */
         TRACE_START,
         /** Owner: trace. */
@@ -157,7 +201,7 @@ public interface TraceTable {
     }
 
     /** Columns of text. */
-    enum StringField {
+    enum StringField implements TableColumn {
         /** Owner: trace. */
         TRACE_ROOT_NAME,
         /** Owner: trace. */

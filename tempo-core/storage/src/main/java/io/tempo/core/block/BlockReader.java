@@ -6,6 +6,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.RangeReader;
+import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.ParquetSchema;
 
@@ -148,7 +149,12 @@ public final class BlockReader {
 
     /** A row group as columns, none of which is read yet; for one thread. */
     public TraceTable table(int rowGroup) {
-        return new BlockTraceTable(range(rowGroup, 0, file.rows(rowGroup)));
+        return table(rowGroup, ReadGate.OPEN);
+    }
+
+    /** Likewise; its requests to object storage pass a gate. */
+    public TraceTable table(int rowGroup, ReadGate gate) {
+        return new BlockTraceTable(range(file.share(gate), rowGroup, 0, file.rows(rowGroup)));
     }
 
     /**
@@ -217,12 +223,11 @@ public final class BlockReader {
 
     /** Some rows of a row group, for one thread. */
     public RowRange range(int rowGroup, int fromRow, int toRow) {
-        return new RowRange(
-                schema,
-                file.share(),
-                name + "/" + BlockSource.DATA_OBJECT_NAME,
-                rowGroup,
-                fromRow,
-                toRow);
+        return range(file.share(), rowGroup, fromRow, toRow);
+    }
+
+    private RowRange range(ParquetFile view, int rowGroup, int fromRow, int toRow) {
+        String object = name + "/" + BlockSource.DATA_OBJECT_NAME;
+        return new RowRange(schema, view, object, rowGroup, fromRow, toRow);
     }
 }

@@ -3,9 +3,11 @@ package io.tempo.core.block;
 import io.tempo.core.block.BlockSchema.AttributeLeaf;
 import io.tempo.core.block.BlockSchema.AttributeLeaves;
 import io.tempo.core.columns.AttributeColumns;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
@@ -16,9 +18,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * A row group of a block, or one trace of it, as columns. Each leaf is decoded when it is first
@@ -224,16 +229,89 @@ final class BlockTraceTable implements TraceTable {
 
     @Override
     public boolean mayContain(AttributeScope scope, String key, byte[] value) {
-        // A few rows are read sooner than the dictionary of all is searched.
-        if (!rows.isWhole() || scope == AttributeScope.LINK && schema.spanLinks >= 0) {
-            return true;
+        return !hasLookUps(scope) || read(() -> attributes(scope).mayContain(key, value));
+    }
+
+    @Override
+    public boolean mayHave(AttributeScope scope, String key) {
+        return !hasLookUps(scope) || read(() -> attributes(scope).mayHave(key));
+    }
+
+    @Override
+    public boolean mayHaveNumber(AttributeScope scope, String key, Predicate<Bounds> mayBeWanted) {
+        return !hasLookUps(scope) || read(() -> attributes(scope).mayHaveNumber(key, mayBeWanted));
+    }
+
+    @Override
+    public Optional<ByteStrings> distinctTexts(AttributeScope scope, String key) {
+        return hasLookUps(scope)
+                ? read(() -> attributes(scope).distinctTexts(key))
+                : Optional.empty();
+    }
+
+    /** A few rows are read sooner than a dictionary of all is searched; encoded links have none. */
+    private boolean hasLookUps(AttributeScope scope) {
+        return rows.isWhole() && (scope != AttributeScope.LINK || schema.spanLinks < 0);
+    }
+
+    @Override
+    public Optional<Bounds> bounds(NumberField field) {
+        return switch (field) {
+            case TRACE_START, TRACE_DURATION, SPAN_START, SPAN_DURATION, SPAN_KIND, SPAN_STATUS ->
+                    rows.bounds(ScanLeaves.leaf(schema, field));
+            // These are not always taken as they are stored.
+            case SPAN_ID,
+                    SPAN_PARENT_ID,
+                    SPAN_NESTED_SET_LEFT,
+                    SPAN_NESTED_SET_RIGHT,
+                    SPAN_NESTED_SET_PARENT,
+                    SPAN_CHILD_COUNT,
+                    EVENT_TIME_SINCE_START ->
+                    Optional.empty();
+        };
+    }
+
+    @Override
+    public long[] coarseStarts(TableColumn.CoarseStarts steps) {
+        Optional<StartBuckets> buckets =
+                isRemote() ? StartBuckets.of(rows, steps) : Optional.empty();
+        return buckets.isEmpty()
+                ? numbers(NumberField.SPAN_START)
+                : read(() -> buckets.get().read(rows));
+    }
+
+    @Override
+    public boolean isRemote() {
+        return rows.isWhole() && rows.file.isRemote();
+    }
+
+    @Override
+    public void readAhead(Collection<? extends TableColumn> columns) {
+        if (!isRemote()) {
+            return;
         }
-        return read(() -> attributes(scope).mayContain(key, value));
+        try {
+            ScanLeaves leaves = new ScanLeaves(rows, this::attributes);
+            for (TableColumn column : columns) {
+                if (!isDecoded(column)) {
+                    leaves.add(column);
+                }
+            }
+            leaves.read();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private boolean isDecoded(TableColumn column) {
+        return column instanceof NumberField number && numbers[number.ordinal()] != null
+                || column instanceof StringField text && strings[text.ordinal()] != null
+                || column == TableColumn.Derived.TRACE_IDS && traceIds != null;
     }
 
     @Override
     public boolean mayContain(StringField field, byte[] value) {
-        int leaf = leaf(field);
+        int leaf = ScanLeaves.leaf(schema, field);
         if (leaf < 0 || !rows.isWhole()) {
             return true;
         }
@@ -383,7 +461,7 @@ final class BlockTraceTable implements TraceTable {
         if (owners == 0) {
             return new StringColumn(new int[0], ByteStrings.EMPTY);
         }
-        LeafData data = rows.readRequired(leaf(field), owners);
+        LeafData data = rows.readRequired(ScanLeaves.leaf(schema, field), owners);
         return switch (field) {
             case SPAN_STATUS_MESSAGE, SPAN_TRACE_STATE -> distinct(data);
             case TRACE_ROOT_NAME ->
@@ -431,23 +509,7 @@ final class BlockTraceTable implements TraceTable {
         return new StringColumn(ids, dictionary.strings());
     }
 
-    /** The leaf of a field; -1 where the version has none. */
-    private int leaf(StringField field) {
-        return switch (field) {
-            case TRACE_ROOT_NAME -> schema.rootSpanName;
-            case TRACE_ROOT_SERVICE -> schema.rootServiceName;
-            case SPAN_NAME -> schema.spanName;
-            case SPAN_STATUS_MESSAGE -> schema.spanStatusMessage;
-            case SPAN_TRACE_STATE -> schema.spanTraceState;
-            case SCOPE_NAME -> schema.scopeName;
-            case SCOPE_VERSION -> schema.scopeVersion;
-            case EVENT_NAME -> schema.eventName;
-            case LINK_TRACE_ID -> schema.linkTraceId;
-            case LINK_SPAN_ID -> schema.linkSpanId;
-        };
-    }
-
-    private TableAttributes attributes(AttributeScope scope) throws IOException {
+    private TableAttributes attributes(AttributeScope scope) {
         TableAttributes known = attributes[scope.ordinal()];
         if (known == null) {
             known = newAttributes(scope);
@@ -456,16 +518,14 @@ final class BlockTraceTable implements TraceTable {
         return known;
     }
 
-    private TableAttributes newAttributes(AttributeScope scope) throws IOException {
-        Structure structure = rows.structure();
-        int spans = structure.spanCount();
+    private TableAttributes newAttributes(AttributeScope scope) {
         return switch (scope) {
             case RESOURCE ->
                     new TableAttributes(
                             rows,
                             schema.resourceAttributes,
                             1,
-                            structure.resourceCount(),
+                            this::resourceCount,
                             schema.resourceFixed,
                             schema.resourceDedicated,
                             schema.resourceServiceName);
@@ -474,7 +534,7 @@ final class BlockTraceTable implements TraceTable {
                             rows,
                             schema.scopeAttributes,
                             2,
-                            structure.scopeCount(),
+                            this::scopeCount,
                             List.of(),
                             List.of(),
                             -1);
@@ -483,7 +543,7 @@ final class BlockTraceTable implements TraceTable {
                             rows,
                             schema.spanAttributes,
                             SPAN_LEVEL,
-                            spans,
+                            this::spanCount,
                             schema.spanFixed,
                             schema.spanDedicated,
                             -1);
@@ -492,7 +552,7 @@ final class BlockTraceTable implements TraceTable {
                             rows,
                             schema.eventAttributes,
                             EVENT_LEVEL,
-                            spanEventStart()[spans],
+                            () -> spanEventStart()[spanCount()],
                             List.of(),
                             schema.eventDedicated,
                             -1);
@@ -501,7 +561,7 @@ final class BlockTraceTable implements TraceTable {
                             rows,
                             schema.linkAttributes,
                             EVENT_LEVEL,
-                            spanLinkStart()[spans],
+                            () -> spanLinkStart()[spanCount()],
                             List.of(),
                             List.of(),
                             -1);

@@ -1,5 +1,6 @@
 package io.tempo.core.block;
 
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnBounds;
@@ -11,6 +12,8 @@ import io.tempo.core.parquet.SeenLevels;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Optional;
 
 /**
  * Some rows (traces) of one row group, and how to get at their leaves. Nothing is kept but {@link
@@ -32,6 +35,9 @@ public final class RowRange {
     private final SeenLevels levels = new SeenLevels();
     private Structure structure;
 
+    /** Every span has a kind, and no other leaf with these levels is much smaller. */
+    private int structureLeaf;
+
     /**
      * @param file a view for this range alone
      * @param name what errors call the file: tenant, block and object
@@ -50,6 +56,7 @@ public final class RowRange {
         this.fromRow = fromRow;
         this.toRow = toRow;
         this.whole = fromRow == 0 && toRow == file.rows(rowGroup);
+        this.structureLeaf = schema.spanKind;
     }
 
     public int rows() {
@@ -123,8 +130,17 @@ public final class RowRange {
         return file.entries(rowGroup, leaf);
     }
 
-    /** Whether the column index says that all values of a leaf of booleans are false. */
+    /** The range of a leaf's integers in the whole row group, if the footer gives it. */
+    Optional<Bounds> bounds(int leaf) {
+        return leaf < 0 ? Optional.empty() : file.chunkBounds(rowGroup, leaf);
+    }
+
+    /** Whether the footer or the column index says that a leaf's booleans are all false. */
     boolean isAllFalse(int leaf) throws IOException {
+        Optional<Bounds> ofChunk = bounds(leaf);
+        if (ofChunk.isPresent()) {
+            return ofChunk.get().max() == 0;
+        }
         ColumnBounds bounds;
         try {
             bounds = file.bounds(rowGroup, leaf);
@@ -146,8 +162,12 @@ public final class RowRange {
         return true;
     }
 
-    /** Whether the column index says that all values of a leaf of 32-bit integers are above 0. */
+    /** Whether the footer or the column index says that a leaf's 32-bit integers are above 0. */
     boolean isAllPositive(int leaf) throws IOException {
+        Optional<Bounds> ofChunk = bounds(leaf);
+        if (ofChunk.isPresent()) {
+            return ofChunk.get().min() > 0;
+        }
         try {
             ColumnBounds bounds = file.bounds(rowGroup, leaf);
             return bounds != null && bounds.allPositiveInts();
@@ -189,6 +209,15 @@ public final class RowRange {
             } else {
                 file.prefetchRows(rowGroup, leaves, fromRow, toRow);
             }
+        } catch (IOException e) {
+            throw new IOException(name + ": row group " + rowGroup + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** As {@link ParquetFile#hold}; of the whole row group, which this has to be. */
+    void hold(BitSet leaves, BitSet dictionaryLeaves) throws IOException {
+        try {
+            file.hold(rowGroup, leaves, dictionaryLeaves);
         } catch (IOException e) {
             throw new IOException(name + ": row group " + rowGroup + ": " + e.getMessage(), e);
         }
@@ -254,11 +283,20 @@ public final class RowRange {
 
     /** How the spans of these rows are grouped; of a whole row group, it is kept. */
     public Structure structure() throws IOException {
+        return hasStructure() ? structure : structure(structureLeaf, read(structureLeaf));
+    }
+
+    /** Whether {@link #structure()} reads nothing. */
+    boolean hasStructure() {
         if (structure == null && whole) {
             structure = file.kept(Kind.STRUCTURE, rowGroup, Structure.class);
         }
-        // Every span has a kind, and no other leaf with these levels is much smaller.
-        return structure != null ? structure : structure(schema.spanKind, read(schema.spanKind));
+        return structure != null;
+    }
+
+    /** Takes the structure from the levels of another leaf, of which every span has one value. */
+    void readStructureFrom(int leaf) {
+        structureLeaf = leaf;
     }
 
     /** Likewise, from the decoded leaf of the spans' start times. */

@@ -2,6 +2,7 @@ package io.tempo.core.block;
 
 import io.tempo.core.block.BlockSchema.AttributeLeaf;
 import io.tempo.core.block.BlockSchema.AttributeLeaves;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 
 /**
  * The attributes of one scope in a row group. Leaves are decoded once, and only when a key that is
@@ -27,7 +30,8 @@ final class TableAttributes {
     private final RowRange rows;
     private final AttributeLeaves leaves;
     private final int ownerLevel;
-    private final int owners;
+    /** Asked only when values are decoded: look-ups in dictionaries need no other column. */
+    private final IntSupplier ownerCount;
 
     /** Generic values that are encoded AnyValues instead of text, as in vParquet3's events. */
     private final boolean encodedValues;
@@ -47,14 +51,14 @@ final class TableAttributes {
             RowRange rows,
             AttributeLeaves leaves,
             int ownerLevel,
-            int owners,
+            IntSupplier ownerCount,
             List<AttributeLeaf> fixed,
             List<AttributeLeaf> dedicated,
             int serviceNameLeaf) {
         this.rows = rows;
         this.leaves = leaves;
         this.ownerLevel = ownerLevel;
-        this.owners = owners;
+        this.ownerCount = ownerCount;
         this.encodedValues = leaves.value() >= 0 && leaves.valueInt() < 0;
         this.own = new ArrayList<>(fixed);
         this.own.addAll(dedicated);
@@ -76,6 +80,7 @@ final class TableAttributes {
      * kept, only of a key that lies in several places.
      */
     AttributeEntries entries(String key) throws IOException {
+        int owners = ownerCount.getAsInt();
         byte[] keyBytes = key.getBytes(StandardCharsets.UTF_8);
         boolean service = serviceNameLeaf >= 0 && key.equals(TraceTable.SERVICE_NAME);
         boolean generically = owners > 0 && mayBeGeneric(keyBytes);
@@ -122,7 +127,7 @@ final class TableAttributes {
                 keys.add(leaf.key());
             }
         }
-        if (serviceNameLeaf >= 0 && owners > 0) {
+        if (rows.rows() > 0 && rows.mayHaveValues(serviceNameLeaf)) {
             keys.add(TraceTable.SERVICE_NAME);
         }
     }
@@ -143,6 +148,99 @@ final class TableAttributes {
                 && (encodedValues
                         || leaves.valueArray() >= 0 && rows.mayHaveValues(leaves.valueArray())
                         || mayContain(leaves.value(), value));
+    }
+
+    /** Whether some owner may have the key. */
+    boolean mayHave(String key) throws IOException {
+        return !leavesOf(key).isEmpty() || mayBeGeneric(key);
+    }
+
+    /** As {@link TraceTable#mayHaveNumber}. */
+    boolean mayHaveNumber(String key, Predicate<Bounds> mayBeWanted) throws IOException {
+        for (AttributeLeaf leaf : own) {
+            if (leaf.key().equals(key)
+                    && leaf.type() == DedicatedColumn.Type.INT
+                    && mayHaveInteger(leaf.leaf(), mayBeWanted)) {
+                return true;
+            }
+        }
+        int[] unbounded =
+                rows.withValues(leaves.valueDouble(), leaves.valueUnsupported(), leaves.valueArray());
+        boolean generically =
+                encodedValues
+                        || unbounded.length > 0
+                        || mayHaveInteger(leaves.valueInt(), mayBeWanted);
+        return generically && mayBeGeneric(key);
+    }
+
+    private boolean mayHaveInteger(int leaf, Predicate<Bounds> mayBeWanted) {
+        return rows.mayHaveValues(leaf) && rows.bounds(leaf).map(mayBeWanted::test).orElse(true);
+    }
+
+    /** As {@link TraceTable#distinctTexts}. */
+    Optional<ByteStrings> distinctTexts(String key) throws IOException {
+        List<Integer> places = leavesOf(key);
+        if (places.size() != 1) {
+            return Optional.empty();
+        }
+        if (rows.file.isRemote()) {
+            ReadAhead ahead = new ReadAhead(rows);
+            ahead.addDictionary(places.getFirst());
+            ahead.addDictionary(leaves.key());
+            ahead.read();
+        }
+        return Optional.ofNullable(mayBeGeneric(key) ? null : dictionary(places.getFirst()));
+    }
+
+    /** Adds the leaves that {@link #column} decodes. */
+    void addValues(String key, boolean mayBeText, ReadAhead ahead) throws IOException {
+        List<Integer> places = leavesOf(key);
+        places.forEach(ahead::add);
+        if (!places.isEmpty()) {
+            // The generic list has such a key only with a value of another type, which is rare.
+            ahead.addDictionary(leaves.key());
+        } else if (mayBeGeneric(key)) {
+            addGenericLeaves(mayBeText, ahead);
+        }
+    }
+
+    /** Adds the leaves that {@link #addKeys} decodes. */
+    void addKeys(ReadAhead ahead) {
+        ahead.addDictionary(leaves.key());
+    }
+
+    /** Adds the leaves of all attributes. */
+    void addAll(ReadAhead ahead) {
+        ahead.add(serviceNameLeaf);
+        own.forEach(leaf -> ahead.add(leaf.leaf()));
+        addGenericLeaves(true, ahead);
+    }
+
+    private void addGenericLeaves(boolean withTexts, ReadAhead ahead) {
+        ahead.add(leaves.key(), leaves.valueInt(), leaves.valueDouble(), leaves.valueBool());
+        if (rows.bounds(leaves.isArray()).map(flags -> flags.max() > 0).orElse(true)) {
+            ahead.add(leaves.isArray());
+        }
+        if (withTexts || encodedValues) {
+            ahead.add(
+                    leaves.value(),
+                    leaves.valueUnsupported(),
+                    leaves.valueKvList(),
+                    leaves.valueArray());
+        }
+    }
+
+    /** The leaves that hold this attribute alone and may have values. */
+    private List<Integer> leavesOf(String key) {
+        List<Integer> found = ownLeaves(key);
+        if (serviceNameLeaf >= 0 && key.equals(TraceTable.SERVICE_NAME)) {
+            found.add(serviceNameLeaf);
+        }
+        return found;
+    }
+
+    private boolean mayBeGeneric(String key) throws IOException {
+        return mayBeGeneric(key.getBytes(StandardCharsets.UTF_8));
     }
 
     private boolean mayBeGeneric(byte[] key) throws IOException {
@@ -179,12 +277,13 @@ final class TableAttributes {
 
     private GenericLookup generic() throws IOException {
         if (generic == null) {
-            generic = GenericLookup.read(rows, leaves, ownerLevel, owners);
+            generic = GenericLookup.read(rows, leaves, ownerLevel, ownerCount.getAsInt());
         }
         return generic;
     }
 
     private AttributeColumn read(String key) throws IOException {
+        int owners = ownerCount.getAsInt();
         if (owners == 0) {
             return null;
         }
@@ -212,6 +311,7 @@ final class TableAttributes {
      * @return the id of the empty name, -1 if all have one
      */
     private int addServiceName(AttributeCollector column) throws IOException {
+        int owners = ownerCount.getAsInt();
         int unnamed = -1;
         LeafData data = rows.readRequired(serviceNameLeaf, owners);
         column.take(data.strings());
@@ -232,6 +332,7 @@ final class TableAttributes {
      * @param taken as for {@link #addGeneric}
      */
     private void addOwn(int leaf, byte[] taken, AttributeCollector column) throws IOException {
+        int owners = ownerCount.getAsInt();
         boolean scalars =
                 column.isEmpty() && column.canTake() && rows.hasOneEntryEach(leaf, owners);
         LeafData data = scalars ? rows.readDefined(leaf) : rows.read(leaf);

@@ -1,5 +1,6 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.parquet.schema.Leaf;
 
 import org.apache.parquet.format.CompressionCodec;
@@ -23,6 +24,8 @@ import org.apache.parquet.format.CompressionCodec;
  * @param offsetIndexLength bytes of the offset index
  * @param bloom where its bloom filter begins; -1 if there is none
  * @param constant as {@link ConstantChunks#value} gives it; mostly null
+ * @param bloomLength bytes of its bloom filter with the header; 0 if the footer does not say
+ * @param bounds of its integers or booleans; null if the footer does not say
  */
 record ChunkMeta(
         int rowGroup,
@@ -40,7 +43,9 @@ record ChunkMeta(
         long offsetIndex,
         int offsetIndexLength,
         long bloom,
-        byte[] constant) {
+        byte[] constant,
+        int bloomLength,
+        Bounds bounds) {
 
     /** Chunks are looked up for every page that is read; a footer has one object for each. */
     @Override

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -15,8 +16,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Reads ranges of a file, and keeps those that were read ahead until their chunk has been decoded.
- * Thread-safe.
+ * Reads ranges of a file, and keeps those that were read ahead until their chunk has been decoded,
+ * or, if they are {@linkplain #hold held}, as long as this object lives. Thread-safe.
  */
 final class Fetcher {
 
@@ -50,11 +51,17 @@ final class Fetcher {
     }
 
     private final RangeReader reader;
+    private final ReadGate gate;
+    private final List<Slice> held = new CopyOnWriteArrayList<>();
     private final LongAdder bytesRead = new LongAdder();
     private final ConcurrentHashMap<ChunkMeta, List<Slice>> ahead = new ConcurrentHashMap<>();
 
-    Fetcher(RangeReader reader) {
+    /** The whole of a small remote file, which the cache may evict while it is being scanned. */
+    private volatile ByteBuffer whole;
+
+    Fetcher(RangeReader reader, ReadGate gate) {
         this.reader = reader;
+        this.gate = gate;
     }
 
     RangeReader reader() {
@@ -72,24 +79,29 @@ final class Fetcher {
 
     /** Reads a range, or finds it among what was read ahead. */
     Slice fetch(ChunkMeta chunk, long offset, long length) throws IOException {
-        List<Slice> slices = ahead.get(chunk);
-        if (slices != null) {
-            for (Slice slice : slices) {
-                if (slice.contains(offset, length)) {
-                    return slice;
-                }
-            }
+        Slice known = known(chunk, offset, length);
+        if (known != null) {
+            return known;
         }
         if (length > Integer.MAX_VALUE - 16) {
             throw chunk.damaged("%d bytes are too many to read at once".formatted(length));
         }
-        return read(offset, (int) length);
+        return read(List.of(new Joined(offset, offset + length, List.of()))).getFirst();
     }
 
-    private Slice read(long offset, int length) throws IOException {
-        ByteBuffer bytes = reader.read(offset, length);
-        bytesRead.add(length);
-        return new Slice(offset, bytes.array(), bytes.arrayOffset() + bytes.position(), length);
+    /** Bytes with the range that were read before; null if there are none. */
+    private Slice known(ChunkMeta chunk, long offset, long length) {
+        for (Slice slice : ahead.getOrDefault(chunk, List.of())) {
+            if (slice.contains(offset, length)) {
+                return slice;
+            }
+        }
+        for (Slice slice : held) {
+            if (slice.contains(offset, length)) {
+                return slice;
+            }
+        }
+        return null;
     }
 
     /** Forgets what was read ahead for a chunk. */
@@ -99,21 +111,32 @@ final class Fetcher {
 
     /** Reads ranges ahead, neighbours together. */
     void readAhead(List<Range> wanted) throws IOException {
+        List<Joined> joined = joined(missing(wanted));
+        List<Slice> slices = read(joined);
+        for (int i = 0; i < slices.size(); i++) {
+            Slice all = slices.get(i);
+            for (Range range : joined.get(i).ranges()) {
+                int from = all.from() + (int) (range.offset() - all.offset());
+                Slice slice = new Slice(range.offset(), all.bytes(), from, range.length());
+                ahead.merge(range.chunk(), List.of(slice), Fetcher::concatenated);
+            }
+        }
+    }
+
+    /** Reads ranges ahead that may be decoded several times; what lies between them is kept too. */
+    void hold(List<Range> wanted) throws IOException {
+        held.addAll(read(joined(missing(wanted))));
+    }
+
+    private List<Range> missing(List<Range> wanted) {
         List<Range> ranges = new ArrayList<>(wanted.size());
         for (Range range : wanted) {
-            if (range.length() > 0 && !isAhead(range)) {
+            if (range.length() > 0 && known(range.chunk(), range.offset(), range.length()) == null) {
                 ranges.add(range);
             }
         }
         ranges.sort(Comparator.comparingLong(Range::offset));
-        List<Joined> joined = joined(ranges);
-        if (joined.size() > 1 && reader.readsSideBySide()) {
-            readSideBySide(joined);
-        } else {
-            for (Joined neighbours : joined) {
-                read(neighbours);
-            }
-        }
+        return ranges;
     }
 
     /** Ranges that are read in one. */
@@ -138,28 +161,48 @@ final class Fetcher {
         return joined;
     }
 
-    private void read(Joined neighbours) throws IOException {
-        Slice all = read(neighbours.start(), (int) (neighbours.end() - neighbours.start()));
-        for (Range range : neighbours.ranges()) {
-            int from = all.from() + (int) (range.offset() - neighbours.start());
-            Slice slice = new Slice(range.offset(), all.bytes(), from, range.length());
-            ahead.merge(range.chunk(), List.of(slice), Fetcher::concatenated);
+    /** Reads in one round, if the reader can; a slice for each. */
+    private List<Slice> read(List<Joined> joined) throws IOException {
+        if (joined.isEmpty() || !reader.readsSideBySide()) {
+            List<Slice> slices = new ArrayList<>(joined.size());
+            for (Joined neighbours : joined) {
+                slices.add(read(neighbours));
+            }
+            return slices;
+        }
+        gate.beforeRead(joined.stream().mapToLong(one -> one.end() - one.start()).sum());
+        try {
+            return joined.size() == 1 ? List.of(read(joined.getFirst())) : readSideBySide(joined);
+        } finally {
+            gate.afterRead();
         }
     }
 
-    private void readSideBySide(List<Joined> joined) throws IOException {
-        List<Callable<Void>> reads = new ArrayList<>(joined.size());
+    private Slice read(Joined neighbours) throws IOException {
+        long offset = neighbours.start();
+        int length = (int) (neighbours.end() - offset);
+        ByteBuffer bytes;
+        if (reader instanceof WholeFileReader small && neighbours.end() <= small.size()) {
+            whole = whole == null ? small.content(gate) : whole;
+            bytes = whole.slice((int) offset, length);
+        } else {
+            bytes = reader.read(offset, length);
+        }
+        bytesRead.add(length);
+        return new Slice(offset, bytes.array(), bytes.arrayOffset() + bytes.position(), length);
+    }
+
+    private List<Slice> readSideBySide(List<Joined> joined) throws IOException {
+        List<Callable<Slice>> reads = new ArrayList<>(joined.size());
         for (Joined neighbours : joined) {
-            reads.add(
-                    () -> {
-                        read(neighbours);
-                        return null;
-                    });
+            reads.add(() -> read(neighbours));
         }
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (Future<Void> read : threads.invokeAll(reads)) {
-                read.get();
+            List<Slice> slices = new ArrayList<>(joined.size());
+            for (Future<Slice> read : threads.invokeAll(reads)) {
+                slices.add(read.get());
             }
+            return slices;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted");
@@ -170,11 +213,6 @@ final class Fetcher {
                 case Throwable other -> throw new IOException(other);
             }
         }
-    }
-
-    private boolean isAhead(Range range) {
-        return ahead.getOrDefault(range.chunk(), List.of()).stream()
-                .anyMatch(slice -> slice.contains(range.offset(), range.length()));
     }
 
     private static List<Slice> concatenated(List<Slice> a, List<Slice> b) {

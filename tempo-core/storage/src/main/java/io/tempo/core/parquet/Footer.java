@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
  */
 record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) {
 
-    private static final int BYTES_PER_CHUNK = 120;
+    private static final int BYTES_PER_CHUNK = 140;
 
     /** Length of the footer and magic, behind the footer. */
     static final int TRAILER = 8;
@@ -224,7 +224,9 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
                 hasOffsetIndex ? column.getOffset_index_offset() : -1,
                 column.getOffset_index_length(),
                 bloom(place, metadata, footerStart),
-                ConstantChunks.value(leaf, metadata.getStatistics()));
+                ConstantChunks.value(leaf, metadata.getStatistics()),
+                metadata.getBloom_filter_length(),
+                ChunkBounds.of(leaf, metadata.getStatistics()));
     }
 
     private static long bloom(String place, ColumnMetaData metadata, long footerStart)

@@ -1,5 +1,6 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.parquet.ColumnCache.Kind;
 import io.tempo.core.parquet.schema.ParquetSchema;
@@ -9,8 +10,10 @@ import org.apache.parquet.format.PageType;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -39,11 +42,11 @@ public final class ParquetFile {
     private final ConcurrentHashMap<ChunkMeta, ChunkDecoder.Dictionary> dictionaries =
             new ConcurrentHashMap<>();
 
-    private ParquetFile(Footer footer, KeptParts kept, RangeReader reader) {
+    private ParquetFile(Footer footer, KeptParts kept, RangeReader reader, ReadGate gate) {
         this.footer = footer;
         this.kept = kept;
         this.indexes = new PageIndexes(footer, kept);
-        this.fetcher = new Fetcher(reader);
+        this.fetcher = new Fetcher(reader, gate);
     }
 
     /**
@@ -61,7 +64,8 @@ public final class ParquetFile {
             throws IOException {
         RangeReader reader = WholeFileReader.of(source, cache);
         Footer footer = Footer.read(reader, footerSizeHint, cache::shared);
-        ParquetFile file = new ParquetFile(footer, new KeptParts(cache, new Object()), reader);
+        KeptParts kept = new KeptParts(cache, new Object());
+        ParquetFile file = new ParquetFile(footer, kept, reader, ReadGate.OPEN);
         file.fetcher.count(footer.size());
         return file;
     }
@@ -71,7 +75,17 @@ public final class ParquetFile {
      * bytes read ahead and a count of bytes read of its own. Costs nothing.
      */
     public ParquetFile share() {
-        return new ParquetFile(footer, kept, fetcher.reader());
+        return share(ReadGate.OPEN);
+    }
+
+    /** Likewise, for one thread, whose requests to object storage pass a gate. */
+    public ParquetFile share(ReadGate gate) {
+        return new ParquetFile(footer, kept, fetcher.reader(), gate);
+    }
+
+    /** Whether each read is a request to object storage. */
+    public boolean isRemote() {
+        return reader().readsSideBySide();
     }
 
     /**
@@ -153,6 +167,11 @@ public final class ParquetFile {
     public LeafData constant(int rowGroup, int leaf, int count) {
         ChunkMeta chunk = chunk(rowGroup, leaf);
         return ConstantChunks.repeated(chunk.leaf(), chunk.constant(), count);
+    }
+
+    /** The range of a chunk's integers or booleans, if the footer gives it. Reads nothing. */
+    public Optional<Bounds> chunkBounds(int rowGroup, int leaf) {
+        return Optional.ofNullable(chunk(rowGroup, leaf).bounds());
     }
 
     /** Heap bytes that a decoded chunk takes, about; reads nothing. */
@@ -547,11 +566,12 @@ public final class ParquetFile {
             return true;
         }
         try {
+            long hash = SplitBlockBloom.hash(value, 0, value.length);
+            holdBloomBlock(chunk, hash);
             SplitBlockBloom.Place place = bloom(chunk);
             if (place.blocks() == 0) {
                 return true;
             }
-            long hash = SplitBlockBloom.hash(value, 0, value.length);
             long offset = place.offsetOf(hash);
             Fetcher.Slice block = fetcher.fetch(chunk, offset, SplitBlockBloom.BLOCK_BYTES);
             return SplitBlockBloom.mayContain(
@@ -560,6 +580,27 @@ public final class ParquetFile {
             throw chunk.damaged(
                     "bloom filter at offset %d: %s".formatted(chunk.bloom(), e.getMessage()));
         }
+    }
+
+    /**
+     * Reads a bloom filter's block for a hash in the same round as its header. The usual header is
+     * shorter than a block, so the filter's length tells where the block is; else it is read again.
+     */
+    private void holdBloomBlock(ChunkMeta chunk, long hash) throws IOException {
+        int length = chunk.bloomLength();
+        int blockBytes = SplitBlockBloom.BLOCK_BYTES;
+        int headerBytes = SplitBlockBloom.Place.MAX_HEADER_BYTES;
+        if (!isRemote() || length < headerBytes || length > reader().size() - chunk.bloom()) {
+            return;
+        }
+        SplitBlockBloom.Place likely =
+                new SplitBlockBloom.Place(chunk.bloom() + length % blockBytes, length / blockBytes);
+        List<Fetcher.Range> ranges = new ArrayList<>();
+        ranges.add(new Fetcher.Range(chunk, likely.offsetOf(hash), blockBytes));
+        if (kept.get(Kind.BLOOM_HEADER, chunk.bloom(), SplitBlockBloom.Place.class) == null) {
+            ranges.add(new Fetcher.Range(chunk, chunk.bloom(), headerBytes));
+        }
+        fetcher.hold(ranges);
     }
 
     /** The whole bloom filter of a chunk; null if it has none that can be read. */
@@ -646,6 +687,25 @@ public final class ParquetFile {
             addWhole(chunk, ranges);
         }
         fetcher.readAhead(ranges);
+    }
+
+    /**
+     * Reads in one round what a scan will decode, and keeps the bytes as long as this view lives.
+     *
+     * @param leaves whose chunks are needed
+     * @param dictionaryLeaves of which only the dictionary is needed
+     */
+    public void hold(int rowGroup, BitSet leaves, BitSet dictionaryLeaves) throws IOException {
+        List<Fetcher.Range> ranges = new ArrayList<>();
+        leaves.stream().forEach(leaf -> addWhole(chunk(rowGroup, leaf), ranges));
+        for (int leaf : dictionaryLeaves.stream().toArray()) {
+            ChunkMeta chunk = chunk(rowGroup, leaf);
+            long length = chunk.dataStart() - chunk.start();
+            if (length > 0 && length <= Limits.PAGE_BYTES && known(chunk) == null) {
+                ranges.add(new Fetcher.Range(chunk, chunk.start(), (int) length));
+            }
+        }
+        fetcher.hold(ranges);
     }
 
     private static void addWhole(ChunkMeta chunk, List<Fetcher.Range> ranges) {

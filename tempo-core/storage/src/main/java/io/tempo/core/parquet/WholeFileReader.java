@@ -43,12 +43,22 @@ final class WholeFileReader implements RangeReader {
         if (offset < 0 || length < 0 || offset > size() - length) {
             return file.read(offset, length); // the reader throws, naming the object
         }
+        return content(ReadGate.OPEN).slice((int) offset, length);
+    }
+
+    /** All of the file; the gate is passed only if it is not cached. */
+    ByteBuffer content(ReadGate gate) throws IOException {
         ByteBuffer content = cache.get(this, Kind.FILE, 0, ByteBuffer.class);
         if (content == null) {
-            content = file.read(0, (int) size());
+            gate.beforeRead(size());
+            try {
+                content = file.read(0, (int) size());
+            } finally {
+                gate.afterRead();
+            }
             cache.put(this, Kind.FILE, 0, content, content.limit());
         }
-        return content.slice((int) offset, length);
+        return content;
     }
 
     /** Nothing is read for them. */

@@ -55,7 +55,7 @@ class DecoderFuzzProperties {
                         -1,
                         0,
                         -1,
-                        null);
+                        null, 0, null);
         int repetition = version2 ? random.nextInt(body.length + 1) / 4 : 0;
         int definition = version2 ? random.nextInt(body.length - repetition + 1) / 4 : 0;
         boolean compressed = random.nextInt(4) == 0;

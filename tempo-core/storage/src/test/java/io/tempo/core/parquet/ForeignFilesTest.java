@@ -171,7 +171,7 @@ class ForeignFilesTest {
                         -1,
                         0,
                         -1,
-                        null);
+                        null, 0, null);
         ByteStrings plain = ByteStrings.of("c", "a", "d");
         int[] ids = {0, 1, 2};
         ByteSink dictionaryIds = new ByteSink(8);

@@ -21,6 +21,7 @@ public final class MemoryBlock implements BlockSink, BlockSource {
 
     private final Map<String, byte[]> objects = new LinkedHashMap<>();
     private final AtomicInteger reads = new AtomicInteger();
+    private boolean inBucket;
 
     /**
      * A block that Tempo wrote.
@@ -73,6 +74,12 @@ public final class MemoryBlock implements BlockSink, BlockSource {
         objects.remove(name);
     }
 
+    /** From now on its data is read as from a bucket, and no byte that was not asked for. */
+    public MemoryBlock inBucket() {
+        inBucket = true;
+        return this;
+    }
+
     /** Reads of ranges of the data so far. */
     public int reads() {
         return reads.get();
@@ -85,6 +92,16 @@ public final class MemoryBlock implements BlockSink, BlockSource {
             @Override
             public long size() {
                 return bytes.length;
+            }
+
+            @Override
+            public boolean readsSideBySide() {
+                return inBucket;
+            }
+
+            @Override
+            public int bytesWorthARead() {
+                return inBucket ? 0 : RangeReader.super.bytesWorthARead();
             }
 
             @Override

@@ -1,5 +1,6 @@
 package io.tempo.core.search;
 
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.Texts;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -20,10 +21,21 @@ import java.util.function.IntFunction;
  */
 final class Candidates {
 
-    /** Traces are tried by rank until this part of them has failed to match, and at least so many. */
+    /**
+     * Traces are tried by rank until this part of them has failed to match, and at least so many.
+     */
     private static final int MISSES_BY_RANK_PART = 16;
 
     private static final int MIN_MISSES_BY_RANK = 256;
+
+    private static final List<TableColumn> TRACE_COLUMNS =
+            List.of(
+                    TableColumn.Derived.TRACE_IDS,
+                    NumberField.TRACE_START,
+                    NumberField.TRACE_DURATION,
+                    StringField.TRACE_ROOT_SERVICE,
+                    StringField.TRACE_ROOT_NAME,
+                    TableColumn.Derived.SERVICE_STATS);
 
     private final TraceTable table;
     private final TopTraces result;
@@ -51,6 +63,7 @@ final class Candidates {
     Candidates(TraceTable table, TopTraces result) {
         this.table = table;
         this.result = result;
+        table.readAhead(TRACE_COLUMNS);
         this.starts = table.numbers(NumberField.TRACE_START);
         this.durations = table.numbers(NumberField.TRACE_DURATION);
         this.ranks = result.order().ranks(table);

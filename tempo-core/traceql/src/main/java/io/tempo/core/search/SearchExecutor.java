@@ -7,6 +7,7 @@ import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
 
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -47,5 +48,10 @@ public final class SearchExecutor implements TraceSearch {
         if (!plan.isConstantFalse()) {
             new TableSearch(plan, details, table, request, result).run(stats);
         }
+    }
+
+    @Override
+    public boolean readAhead(TraceTable table, SearchRequest request) {
+        return SpanSelection.readAhead(table, plan, request, List.of());
     }
 }

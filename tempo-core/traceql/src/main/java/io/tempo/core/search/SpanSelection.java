@@ -1,5 +1,6 @@
 package io.tempo.core.search;
 
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.traceql.FieldExpression.Literal;
@@ -10,6 +11,7 @@ import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
+import io.tempo.core.traceql.engine.WindowOverlap;
 
 import java.util.List;
 
@@ -45,6 +47,33 @@ final class SpanSelection {
                 plan.evaluate(table, request.startNanos(), request.endNanos(), request.cancelled())
                         .candidates();
         return new SpanSelection(table, spans);
+    }
+
+    /**
+     * Reads ahead what a filter needs, and some more columns.
+     *
+     * @param filter null for all spans
+     * @return false, with nothing read ahead, if no span of the table can match
+     */
+    static boolean readAhead(
+            TraceTable table, QueryPlan filter, SearchRequest request, List<TableColumn> more) {
+        QueryPlan plan = filter == null ? ALL : filter;
+        if (!plan.mayMatch(table, request.startNanos(), request.endNanos())) {
+            return false;
+        }
+        List<TableColumn> columns =
+                plan.filterColumns(table, request.startNanos(), request.endNanos());
+        columns.addAll(more);
+        table.readAhead(columns);
+        return true;
+    }
+
+    /** Whether a stored table's statistics show that all its spans are selected. */
+    static boolean isKnownToBeEverything(TraceTable table, QueryPlan filter, SearchRequest request) {
+        return filter == null
+                && table.bounds(TraceTable.NumberField.SPAN_START).isPresent()
+                && WindowOverlap.of(table, request.startNanos(), request.endNanos())
+                        == WindowOverlap.ALL;
     }
 
     boolean isEmpty() {

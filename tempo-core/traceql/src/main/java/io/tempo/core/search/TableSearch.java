@@ -1,6 +1,7 @@
 package io.tempo.core.search;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
@@ -45,6 +46,7 @@ final class TableSearch {
     private TableEvaluation evaluation;
 
     private boolean readsWholeColumns;
+    private boolean hasReadResultsAhead;
     private int contenders;
     private int tracesAlone;
     private int matchesAlone;
@@ -74,7 +76,7 @@ final class TableSearch {
     }
 
     private boolean findFewByRank() {
-        if (result.thresholdNanos() == 0) {
+        if (result.thresholdNanos() == 0 || table.isRemote()) {
             return false;
         }
         candidates = new Candidates(table, result);
@@ -141,20 +143,37 @@ final class TableSearch {
             TableEvaluation evaluated,
             Optional<DetailsReader> reader,
             int trace) {
-        List<SpanSetMatch> sets = spanSets(source, request, evaluated, trace);
-        if (sets == null) {
+        List<SpanSet> found = evaluated.spanSets(trace);
+        if (found.isEmpty()) {
             return null;
         }
+        readResultsAhead();
+        List<SpanSetMatch> sets = spanSets(source, request, evaluated, found);
         TraceDetails details = reader.map(r -> r.read(trace)).orElse(TraceDetails.NONE);
         return new Candidates.Match(sets, source.serviceStats(trace), details);
     }
 
-    private static List<SpanSetMatch> spanSets(
-            TraceTable table, SearchRequest request, TableEvaluation evaluation, int trace) {
-        List<SpanSet> sets = evaluation.spanSets(trace);
-        if (sets.isEmpty()) {
-            return null;
+    /** At the first match, fetches in one round what results show of spans. */
+    private void readResultsAhead() {
+        if (hasReadResultsAhead || !table.isRemote()) {
+            return;
         }
+        hasReadResultsAhead = true;
+        List<TableColumn> columns =
+                new ArrayList<>(
+                        List.of(
+                                NumberField.SPAN_ID,
+                                NumberField.SPAN_START,
+                                NumberField.SPAN_DURATION));
+        columns.addAll(plan.selectedColumns());
+        table.readAhead(columns);
+    }
+
+    private static List<SpanSetMatch> spanSets(
+            TraceTable table,
+            SearchRequest request,
+            TableEvaluation evaluation,
+            List<SpanSet> sets) {
         List<SpanSetMatch> matches = new ArrayList<>(sets.size());
         for (SpanSet set : sets) {
             int limit = request.spansPerSpanSet();

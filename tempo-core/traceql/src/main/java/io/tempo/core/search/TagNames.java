@@ -1,5 +1,6 @@
 package io.tempo.core.search;
 
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.model.AttributeScope;
@@ -8,6 +9,7 @@ import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -79,9 +81,32 @@ public final class TagNames {
         }
     }
 
+    /**
+     * {@linkplain TraceTable#readAhead Reads ahead} what {@link #collect} needs.
+     *
+     * @return false if that decodes no column
+     */
+    public boolean readAhead(TraceTable table, SearchRequest request) {
+        boolean keysOnly = SpanSelection.isKnownToBeEverything(table, filter, request);
+        List<TableColumn> keys = new ArrayList<>();
+        names.keySet().forEach(scope -> keys.add(new TableColumn.AttributeKeys(scope)));
+        if (keysOnly) {
+            table.readAhead(keys);
+            return false;
+        }
+        return SpanSelection.readAhead(table, filter, request, keys);
+    }
+
     /** Adds the keys of a table. */
     public void collect(TraceTable table, SearchRequest request, SearchStats stats) {
         if (isFull()) {
+            return;
+        }
+        if (SpanSelection.isKnownToBeEverything(table, filter, request)) {
+            for (AttributeScope scope : names.keySet()) {
+                table.attributeKeys(scope).forEach(key -> add(scope, key));
+            }
+            stats.add(table.traceCount(), 0, table.bytesRead());
             return;
         }
         SpanSelection selection = SpanSelection.of(table, filter, request);

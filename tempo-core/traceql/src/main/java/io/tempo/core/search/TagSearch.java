@@ -1,5 +1,6 @@
 package io.tempo.core.search;
 
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.traceql.FieldExpression;
@@ -185,6 +186,21 @@ public final class TagSearch implements TraceSearch {
             candidates.offer(t -> new Candidates.Match(List.of(), null));
         }
         stats.add(table.traceCount(), possible ? table.spanCount() : 0, table.bytesRead());
+    }
+
+    @Override
+    public boolean readAhead(TraceTable table, SearchRequest request) {
+        List<TableColumn> columns = new ArrayList<>();
+        for (List<QueryPlan> plans : List.of(anywhere, onOneResource)) {
+            for (QueryPlan plan : plans) {
+                if (!plan.mayMatch(table, request.startNanos(), request.endNanos())) {
+                    return false;
+                }
+                columns.addAll(plan.filterColumns(table, request.startNanos(), request.endNanos()));
+            }
+        }
+        table.readAhead(columns);
+        return true;
     }
 
     /** Adds the spans that each plan finds; stops with false at the first that finds none. */

@@ -1,5 +1,6 @@
 package io.tempo.core.search;
 
+import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
@@ -9,6 +10,7 @@ import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Scope;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.core.traceql.Status;
+import io.tempo.core.traceql.engine.PlanColumns;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
 
@@ -20,6 +22,7 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -79,9 +82,36 @@ public final class TagValues {
         return List.of();
     }
 
+    /**
+     * {@linkplain TraceTable#readAhead Reads ahead} what {@link #collect} needs.
+     *
+     * @return false if that decodes no column
+     */
+    public boolean readAhead(TraceTable table, SearchRequest request) {
+        return keywords(field).isEmpty()
+                && dictionary(table, request).isEmpty()
+                && SpanSelection.readAhead(table, filter, request, PlanColumns.of(field));
+    }
+
+    /** The values, if the whole table is wanted and one of its dictionaries lists them. */
+    private Optional<ByteStrings> dictionary(TraceTable table, SearchRequest request) {
+        return field instanceof Attribute attribute
+                        && SpanSelection.isKnownToBeEverything(table, filter, request)
+                ? attribute.scope().stored().flatMap(s -> table.distinctTexts(s, attribute.name()))
+                : Optional.empty();
+    }
+
     /** Adds the values of a table. */
     public void collect(TraceTable table, SearchRequest request, SearchStats stats) {
         if (isFull() || !keywords(field).isEmpty()) {
+            return;
+        }
+        ByteStrings texts = dictionary(table, request).orElse(null);
+        if (texts != null) {
+            for (int id = 0; id < texts.size() && !isFull(); id++) {
+                add(new TypedValue(TypedValue.STRING, texts.text(id)));
+            }
+            stats.add(table.traceCount(), 0, table.bytesRead());
             return;
         }
         SpanSelection selection = SpanSelection.of(table, filter, request);

@@ -1,11 +1,14 @@
 package io.tempo.core.search;
 
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -107,6 +110,19 @@ public final class TopTraces {
             case NEWEST -> endNanos < 0 || endNanos >= thresholdNanos();
             case LONGEST, RANDOM -> true;
         };
+    }
+
+    /** Whether a table may have traces that rank above the floor, by its statistics. */
+    public boolean mayGainFrom(TraceTable table) {
+        Optional<Bounds> ranks =
+                switch (order) {
+                    case NEWEST -> table.bounds(TraceTable.NumberField.TRACE_START);
+                    case LONGEST -> table.bounds(TraceTable.NumberField.TRACE_DURATION);
+                    case RANDOM -> Optional.empty();
+                };
+        return ranks.isEmpty()
+                || ranks.get().min() < 0
+                || Long.compareUnsigned(ranks.get().max(), floorNanos()) >= 0;
     }
 
     /** Whether a trace would be kept if it were added now. */

@@ -20,4 +20,11 @@ public interface TraceSearch {
     default boolean readsAllAttributes() {
         return false;
     }
+
+    /**
+     * {@linkplain TraceTable#readAhead Reads ahead} what {@link #evaluate} needs to find matches.
+     *
+     * @return false if the table is known to have none
+     */
+    boolean readAhead(TraceTable table, SearchRequest request);
 }

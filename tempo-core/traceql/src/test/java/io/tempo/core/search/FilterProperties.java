@@ -2,7 +2,15 @@ package io.tempo.core.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.BlockVersion;
+import io.tempo.core.block.BlockWriter;
+import io.tempo.core.block.DedicatedColumnChoice;
 import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.NaiveEvaluator;
 import io.tempo.core.testing.RandomSpans;
 import io.tempo.core.traceql.FieldExpression;
@@ -16,10 +24,12 @@ import io.tempo.core.traceql.engine.Dialect;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 
 /** Filters over columns find what a plain evaluation of each span finds. */
 class FilterProperties {
@@ -51,6 +61,38 @@ class FilterProperties {
                 match.spanSets().forEach(s -> s.spans().forEach(span -> found.add(span.spanId())));
             }
             assertThat(found).as(text).isEqualTo(expected);
+        }
+    }
+
+    @Property(tries = 25)
+    void statisticsAndDictionariesExcludeNoMatch(@ForAll long seed) throws IOException {
+        RandomSpans data = new RandomSpans(seed);
+        BlockVersion version = seed % 2 == 0 ? BlockVersion.VPARQUET4 : BlockVersion.VPARQUET5;
+        MemoryBlock block = new MemoryBlock().inBucket();
+        BlockSpec spec =
+                BlockSpec.of(new UUID(1, 2), "t", version)
+                        .withDedicatedColumns(new DedicatedColumnChoice().of(version, data.columns));
+        BlockMeta meta = BlockWriter.write(data.columns, spec, block);
+        BlockReader stored = BlockReader.open(meta, block);
+        // As the block has them: it keeps no empty values, for one.
+        SpanTable plain = new SpanTable(stored.readRows(0, 0, stored.rows(0)));
+        Random random = new Random(seed);
+        for (int i = 0; i < 60; i++) {
+            String text = "{ " + expression(random, i % 3) + " }";
+            SearchExecutor search;
+            try {
+                search = Searches.executor(text, Dialect.REFERENCE);
+            } catch (TraceQlException e) {
+                continue; // types that cannot meet
+            }
+            List<TraceMatch> expected = Searches.search(text, Dialect.REFERENCE, List.of(plain));
+            TraceTable table = stored.table(0);
+            if (!search.readAhead(table, SearchRequest.EVERYTHING)) {
+                assertThat(expected).as(text).isEmpty();
+            }
+            assertThat(Searches.search(text, Dialect.REFERENCE, List.of(table)))
+                    .as(text)
+                    .isEqualTo(expected);
         }
     }
 

@@ -85,6 +85,12 @@ final class DisplayedFields {
         return words;
     }
 
+    /** False for a mentioned field that is only compared with literals other than text. */
+    boolean mayBeText(Field field) {
+        return entirely.contains(field)
+                || comparisons.get(field).stream().anyMatch(c -> c.text() != null);
+    }
+
     List<Shown> shown() {
         List<Shown> shown = new ArrayList<>();
         comparisons.forEach(

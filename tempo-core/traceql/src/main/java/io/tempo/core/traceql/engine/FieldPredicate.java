@@ -19,6 +19,9 @@ final class FieldPredicate extends Predicate {
     private final FieldTest test;
     private final boolean isBoolean;
 
+    /** Null until it is asked for. */
+    private Boolean impossible;
+
     FieldPredicate(TableContext context, Field field, FieldTest test, boolean isBoolean) {
         this.context = context;
         this.column = Column.of(field);
@@ -181,23 +184,62 @@ final class FieldPredicate extends Predicate {
 
     @Override
     boolean isImpossible() {
-        if (!(test instanceof FieldTest.Comparison comparison)
-                || comparison.operator() != Operator.EQUAL
-                || !(comparison.literal() instanceof Static.StringValue literal)) {
-            return false;
+        if (impossible == null) {
+            impossible = !mayPass();
         }
-        byte[] value = ValueNode.bytes(literal);
+        return impossible;
+    }
+
+    /** Asks the table's statistics, dictionaries and bloom filters. */
+    private boolean mayPass() {
         TraceTable table = context.table;
         return switch (column) {
-            case Column.Key key -> !table.mayContain(key.scope(), key.key(), value);
+            case Column.Key key -> mayPass(key.scope(), key.key());
             case Column.UnscopedKey unscoped ->
-                    !table.mayContain(AttributeScope.SPAN, unscoped.key(), value)
-                            && !table.mayContain(AttributeScope.RESOURCE, unscoped.key(), value);
-            case Column.Text text -> !table.mayContain(text.field(), value);
-            case Column.Numbers numbers -> false;
-            case Column.Id id -> false;
-            case Column.Nothing nothing -> true;
+                    mayPass(AttributeScope.SPAN, unscoped.key())
+                            || mayPass(AttributeScope.RESOURCE, unscoped.key());
+            case Column.Text text -> {
+                byte[] value = equalText();
+                yield value == null || table.mayContain(text.field(), value);
+            }
+            case Column.Numbers numbers -> {
+                NumberTest number = numberTest(numbers.type());
+                yield number == null
+                        || table.bounds(numbers.field()).map(number::mayPass).orElse(true);
+            }
+            case Column.Id id -> true;
+            case Column.Nothing nothing -> equalText() == null;
         };
+    }
+
+    private boolean mayPass(AttributeScope scope, String key) {
+        if (test instanceof FieldTest.Presence presence && !presence.present()) {
+            return true;
+        }
+        byte[] value = equalText();
+        if (value != null) {
+            return context.table.mayContain(scope, key, value);
+        }
+        NumberTest number = numberTest(Type.INT);
+        return number != null
+                ? context.table.mayHaveNumber(scope, key, number::mayPass)
+                : context.table.mayHave(scope, key);
+    }
+
+    /** The text that the field must be equal to; null for other tests. */
+    private byte[] equalText() {
+        return test instanceof FieldTest.Comparison comparison
+                        && comparison.operator() == Operator.EQUAL
+                        && comparison.literal() instanceof Static.StringValue literal
+                ? ValueNode.bytes(literal)
+                : null;
+    }
+
+    /** What numbers of a type must pass; null if the test is not about them. */
+    private NumberTest numberTest(byte type) {
+        return test instanceof FieldTest.Comparison comparison
+                ? FieldTest.numberTest(type, comparison.operator(), comparison.literal())
+                : null;
     }
 
     @Override

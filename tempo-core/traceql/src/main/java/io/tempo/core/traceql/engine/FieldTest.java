@@ -97,7 +97,7 @@ sealed interface FieldTest {
     }
 
     /** The test of numbers of a type, or null if they cannot meet the literal. */
-    private static NumberTest numberTest(byte type, Operator operator, Static literal) {
+    static NumberTest numberTest(byte type, Operator operator, Static literal) {
         return switch (literal) {
             case Static.IntValue i -> numeric(type, operator, literal);
             case Static.FloatValue f -> numeric(type, operator, literal);

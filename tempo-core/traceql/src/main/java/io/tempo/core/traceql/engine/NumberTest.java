@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.engine;
 
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Static;
 
@@ -80,6 +81,17 @@ record NumberTest(
     /** Numbers equal, or not equal, to a code. */
     static NumberTest ofCode(Operator operator, long code) {
         return ofLong(operator, code);
+    }
+
+    /** Whether some integer of a range may pass. */
+    boolean mayPass(Bounds bounds) {
+        if (negated) {
+            // What fails is one range, so all of the bounds fail if both ends do.
+            return test(bounds.min()) || test(bounds.max());
+        }
+        return exact
+                ? bounds.max() >= low && bounds.min() <= high
+                : (double) bounds.max() >= lowDouble && (double) bounds.min() <= highDouble;
     }
 
     boolean test(long v) {

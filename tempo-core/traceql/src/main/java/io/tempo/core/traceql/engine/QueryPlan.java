@@ -1,6 +1,8 @@
 package io.tempo.core.traceql.engine;
 
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.MetricsExpression;
 import io.tempo.core.traceql.MetricsMath;
@@ -12,6 +14,7 @@ import io.tempo.core.traceql.Stage;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.TraceQlException;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
@@ -112,6 +115,37 @@ public final class QueryPlan {
             }
         }
         return true;
+    }
+
+    /**
+     * Whether a table may have matches, by its statistics, dictionaries and bloom filters. The
+     * window is as for {@link #evaluate}.
+     */
+    public boolean mayMatch(TraceTable table, long startNanos, long endNanos) {
+        TableContext context = new TableContext(table, regexes, dialect, () -> false);
+        return WindowOverlap.of(table, startNanos, endNanos) != WindowOverlap.NONE
+                && !new StageNode.Sequence(context, pipeline, sameChild).isImpossible();
+    }
+
+    /** The columns that {@link #evaluate} is expected to read, in a new list. */
+    public List<TableColumn> filterColumns(TraceTable table, long startNanos, long endNanos) {
+        List<TableColumn> columns = new ArrayList<>(PlanColumns.ofFilters(pipeline, regexes));
+        if (WindowOverlap.of(table, startNanos, endNanos) == WindowOverlap.UNKNOWN) {
+            columns.add(NumberField.TRACE_START);
+            columns.add(NumberField.TRACE_DURATION);
+        }
+        return columns;
+    }
+
+    /** The columns that {@code select()} adds to results. */
+    public List<TableColumn> selectedColumns() {
+        List<TableColumn> columns = new ArrayList<>();
+        for (Stage stage : pipeline.stages()) {
+            if (stage instanceof Stage.Select select) {
+                select.fields().forEach(field -> columns.addAll(PlanColumns.of(field)));
+            }
+        }
+        return columns;
     }
 
     /**

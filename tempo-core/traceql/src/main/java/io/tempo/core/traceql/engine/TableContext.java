@@ -117,7 +117,7 @@ final class TableContext {
      * @param endNanos unix nanoseconds, included
      */
     Bits window(long startNanos, long endNanos) {
-        if (startNanos == 0 && endNanos == 0) {
+        if (WindowOverlap.of(table, startNanos, endNanos) == WindowOverlap.ALL) {
             return Bits.all(spanCount());
         }
         Bits result = Bits.none(spanCount());

@@ -38,7 +38,8 @@ public final class TableEvaluation {
     }
 
     private Bits candidates(Pipeline query, long startNanos, long endNanos) {
-        if (pipeline.isImpossible()) {
+        if (WindowOverlap.of(context.table, startNanos, endNanos) == WindowOverlap.NONE
+                || pipeline.isImpossible()) {
             return Bits.none(0);
         }
         Bits input = context.window(startNanos, endNanos);

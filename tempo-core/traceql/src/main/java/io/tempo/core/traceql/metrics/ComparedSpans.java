@@ -56,7 +56,8 @@ final class ComparedSpans {
                                 found.weights[i]);
                     }
                 };
-        new SpanFeed(table, evaluation, unit.sampling(), unit.axis(), cancelled, add).run();
+        long[] starts = table.numbers(TraceTable.NumberField.SPAN_START);
+        new SpanFeed(table, starts, evaluation, unit.sampling(), unit.axis(), cancelled, add).run();
         return all;
     }
 
@@ -78,8 +79,8 @@ final class ComparedSpans {
     }
 
     /**
-     * Finds the intervals that have spans, and changes {@link #cells} to those of that window. To be
-     * called once, when all spans are added and there is at least one.
+     * Finds the intervals that have spans, and changes {@link #cells} to those of that window. To
+     * be called once, when all spans are added and there is at least one.
      *
      * @param intervals of the query
      */

@@ -2,7 +2,6 @@ package io.tempo.core.traceql.metrics;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
@@ -30,6 +29,7 @@ final class GroupedRun {
     private final MetricsUnit unit;
     private final MetricsFunction.OverTime function;
     private final TraceTable table;
+    private final long[] starts;
     private final TableEvaluation evaluation;
     private final Accumulator accumulator;
     private final GroupIds groups;
@@ -52,6 +52,7 @@ final class GroupedRun {
         this.unit = unit;
         this.function = function;
         this.table = table;
+        this.starts = unit.starts(table);
         this.evaluation = evaluation;
         this.accumulator = accumulator;
         this.numbers = function.argument().map(evaluation::numbers).orElse(null);
@@ -64,7 +65,8 @@ final class GroupedRun {
     void evaluate(BooleanSupplier cancelled) {
         Bits candidates = evaluation.candidates();
         accumulator.beginTable(candidates.count(0, candidates.size()));
-        new SpanFeed(table, evaluation, unit.sampling(), unit.axis(), cancelled, this::add).run();
+        new SpanFeed(table, starts, evaluation, unit.sampling(), unit.axis(), cancelled, this::add)
+                .run();
         accumulator.endTable();
     }
 
@@ -123,7 +125,6 @@ final class GroupedRun {
         if (cancelled.getAsBoolean()) {
             throw new CancellationException("the query was cancelled");
         }
-        long[] starts = table.numbers(NumberField.SPAN_START);
         List<Label> shown = exemplarLabels();
         int[] one = new int[1];
         int[] group = new int[1];

@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.metrics;
 
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.Hints;
 import io.tempo.core.traceql.MetricsExpression;
@@ -149,6 +150,22 @@ public final class MetricsPlan {
             hash = hash * 31 + part;
         }
         return hash;
+    }
+
+    /**
+     * {@linkplain TraceTable#readAhead Reads ahead} what {@link #evaluate} needs.
+     *
+     * @return false if the table is known to contribute nothing
+     */
+    public boolean readAhead(TraceTable table) {
+        List<TableColumn> columns = new ArrayList<>();
+        for (MetricsUnit unit : units) {
+            if (unit.plan().mayMatch(table, startNanos(), endNanos())) {
+                columns.addAll(unit.columns(table));
+            }
+        }
+        table.readAhead(columns);
+        return !columns.isEmpty();
     }
 
     /**

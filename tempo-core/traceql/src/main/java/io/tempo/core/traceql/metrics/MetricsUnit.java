@@ -1,10 +1,14 @@
 package io.tempo.core.traceql.metrics;
 
+import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Hints;
 import io.tempo.core.traceql.MetricsFunction;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.engine.Dialect;
+import io.tempo.core.traceql.engine.PlanColumns;
 import io.tempo.core.traceql.engine.QueryPlan;
 
 import java.util.ArrayList;
@@ -59,6 +63,38 @@ record MetricsUnit(
 
     TimeAxis axis() {
         return request.axis();
+    }
+
+    /** For each span a time in its interval; the exact start if exemplars may show it. */
+    long[] starts(TraceTable table) {
+        return exemplars > 0
+                ? table.numbers(NumberField.SPAN_START)
+                : table.coarseStarts(coarseStarts());
+    }
+
+    private TableColumn.CoarseStarts coarseStarts() {
+        return new TableColumn.CoarseStarts(axis().startNanos(), axis().stepNanos());
+    }
+
+    /** The columns that it is expected to read of a table. */
+    List<TableColumn> columns(TraceTable table) {
+        List<TableColumn> columns =
+                plan.filterColumns(table, axis().startNanos(), axis().endNanos());
+        switch (function) {
+            case MetricsFunction.OverTime over -> {
+                columns.add(exemplars > 0 ? NumberField.SPAN_START : coarseStarts());
+                over.by().forEach(field -> columns.addAll(PlanColumns.of(field)));
+                over.argument().ifPresent(field -> columns.addAll(PlanColumns.of(field)));
+            }
+            case MetricsFunction.Compare compare -> {
+                columns.addAll(List.of(NumberField.SPAN_START, NumberField.SPAN_KIND));
+                columns.addAll(PlanColumns.allText());
+            }
+        }
+        if (exemplars > 0) {
+            columns.add(TableColumn.Derived.TRACE_IDS);
+        }
+        return columns;
     }
 
     /** Nothing, to add to. */

@@ -1,7 +1,6 @@
 package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.Divisor;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.SpanSet;
@@ -37,10 +36,12 @@ final class SpanFeed {
     private long weight = 1;
 
     /**
+     * @param starts for each span a time in the interval in which it starts
      * @param sink takes each batch, and may change it
      */
     SpanFeed(
             TraceTable table,
+            long[] starts,
             TableEvaluation evaluation,
             Sampling sampling,
             TimeAxis axis,
@@ -54,7 +55,7 @@ final class SpanFeed {
         this.cancelled = cancelled;
         this.sink = sink;
         this.candidates = evaluation.candidates();
-        this.starts = table.numbers(NumberField.SPAN_START);
+        this.starts = starts;
         long rowLength =
                 sampling.rowLength(candidates.count(0, candidates.size()), axis.intervals());
         // The same data give the same answer; other data another choice, or errors would add up.

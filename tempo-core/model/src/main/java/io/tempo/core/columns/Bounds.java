@@ -1,0 +1,20 @@
+package io.tempo.core.columns;
+
+/**
+ * A range that holds all numbers of a column. Its ends need not occur in the column.
+ *
+ * @param min included
+ * @param max included; not less than {@code min}
+ */
+public record Bounds(long min, long max) {
+
+    /** The smallest range that holds both. */
+    public Bounds union(Bounds other) {
+        return new Bounds(Math.min(min, other.min), Math.max(max, other.max));
+    }
+
+    /** Whether all of it lies in a range, both ends included. */
+    public boolean isWithin(long from, long to) {
+        return min >= from && max <= to;
+    }
+}

@@ -1,0 +1,77 @@
+package io.tempo.querier.frontend;
+
+import java.time.Duration;
+import java.util.function.DoubleSupplier;
+import java.util.function.Predicate;
+
+/**
+ * How many of a query's jobs may have begun. Queriers take hundreds of scans at once, but a search
+ * often ends after the first few, so a query begins with few and adds more as results show that it
+ * needs them. For the thread that merges results.
+ */
+final class RampUp {
+
+    /** After this time the number doubles without any result. */
+    static final Duration PATIENCE = Duration.ofMillis(100);
+
+    private static final int GROWTH = 8;
+
+    private final Duration patience;
+    private final Predicate<PlannedJob> isSample;
+    private final DoubleSupplier found;
+    private long released;
+    private int samples;
+    private int others;
+
+    /**
+     * Begins with the first jobs.
+     *
+     * @param isSample whether a job's result says how much later jobs will find
+     * @param found the share of a full answer that results have given so far, from 0 to 1
+     */
+    RampUp(int first, Duration patience, Predicate<PlannedJob> isSample, DoubleSupplier found) {
+        this.released = first;
+        this.patience = patience;
+        this.isSample = isSample;
+        this.found = found;
+    }
+
+    /** All jobs may begin at once. */
+    static RampUp none() {
+        return new RampUp(Integer.MAX_VALUE, PATIENCE, job -> true, () -> 1);
+    }
+
+    int released() {
+        return (int) released;
+    }
+
+    Duration patience() {
+        return patience;
+    }
+
+    /** A job's result was merged. */
+    void merged(PlannedJob job) {
+        double share = found.getAsDouble();
+        if (share >= 1) {
+            // Of the remaining jobs, those that cannot improve the answer are skipped.
+            release(Integer.MAX_VALUE);
+        } else if (isSample.test(job)) {
+            samples++;
+            // Twice what should be enough; infinite as long as nothing is found.
+            double expected = others + 2 * samples / share;
+            release((long) Math.min(expected, (double) GROWTH * released));
+        } else {
+            others++;
+            release(released + 2);
+        }
+    }
+
+    /** The released jobs are done, or take long. */
+    void waited() {
+        release(2 * released + 1);
+    }
+
+    private void release(long jobs) {
+        released = Math.clamp(jobs, released, Integer.MAX_VALUE);
+    }
+}

@@ -1,0 +1,37 @@
+package io.tempo.querier.frontend;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+final class RampUpTest {
+
+    private static final PlannedJob STORED = new PlannedJob(null, "stored", 0, 0, 0, 1);
+    private static final PlannedJob RECENT = new PlannedJob(null, "recent", 0, 0, 0, 0);
+
+    private double found;
+    private final RampUp ramp = new RampUp(2, RampUp.PATIENCE, STORED::equals, () -> found);
+
+    @Test
+    void aSearchThatFindsNothingSpreadsOutAtOnce() {
+        ramp.merged(STORED);
+        ramp.merged(STORED);
+        assertThat(ramp.released()).isEqualTo(128);
+    }
+
+    @Test
+    void aSearchThatFindsSomeBeginsTwiceTheJobsThatItShouldNeed() {
+        found = 0.25;
+        ramp.merged(STORED);
+        found = 0.5;
+        ramp.merged(STORED);
+        assertThat(ramp.released()).isEqualTo(8);
+    }
+
+    @Test
+    void recentDataSaysLittleOfTheBucket() {
+        ramp.merged(RECENT);
+        ramp.merged(RECENT);
+        assertThat(ramp.released()).isEqualTo(6);
+    }
+}
