@@ -68,6 +68,8 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     /** Takeovers that have begun. For the thread of takeovers. */
     private final Map<UUID, LogTakeover> attempts = new HashMap<>();
 
+    private volatile boolean mixedVersions = true;
+
     /** Null before the first incarnation. */
     private volatile Incarnation current;
 
@@ -156,8 +158,13 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                 create(
                         inBucket ? settings.withWalPath(directory(id)) : settings,
                         inBucket
-                                ? new Sharing.LogInBucket(options.keptAfterCopy, flushed, log.get())
-                                : new Sharing.LocalLog(options.keptAfterCopy, flushed),
+                                ? new Sharing.LogInBucket(
+                                        options.keptAfterCopy,
+                                        flushed,
+                                        () -> mixedVersions,
+                                        log.get())
+                                : new Sharing.LocalLog(
+                                        options.keptAfterCopy, flushed, () -> mixedVersions),
                         metrics);
         try {
             store.start();
@@ -251,6 +258,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
 
     @Override
     public void setMixedVersions(boolean mixed) {
+        mixedVersions = mixed;
         log().ifPresent(log -> log.setCompressed(!mixed));
     }
 

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 
 /** Whether other instances query a live store, and where its log is. */
 sealed interface Sharing {
@@ -57,6 +58,9 @@ sealed interface Sharing {
 
         FlushedBlocks flushed();
 
+        /** Whether there are members of protocol 1. */
+        BooleanSupplier mixedVersions();
+
         @Override
         default void published(TenantId tenant, UUID block, Instant now) {
             flushed().add(tenant, block, now);
@@ -70,18 +74,24 @@ sealed interface Sharing {
 
         @Override
         default boolean releases(LocalBlock block, Instant oldest, Instant now) {
-            // Queries do not name old blocks as stored, and would count their spans twice.
-            return block.meta().endTime().isBefore(now.minus(NAMED))
+            // Their queries do not name old blocks as stored, and would count the spans twice.
+            return (mixedVersions().getAsBoolean()
+                            && block.meta().endTime().isBefore(now.minus(NAMED)))
                     || (block.completedAt.isBefore(oldest)
                             && block.copiedAt.isBefore(now.minus(keptAfterCopy())));
         }
     }
 
     /** {@code peers.log: local}. */
-    record LocalLog(Duration keptAfterCopy, FlushedBlocks flushed) implements AmongPeers {}
+    record LocalLog(Duration keptAfterCopy, FlushedBlocks flushed, BooleanSupplier mixedVersions)
+            implements AmongPeers {}
 
     /** {@code peers.log: bucket}. */
-    record LogInBucket(Duration keptAfterCopy, FlushedBlocks flushed, BucketLog log)
+    record LogInBucket(
+            Duration keptAfterCopy,
+            FlushedBlocks flushed,
+            BooleanSupplier mixedVersions,
+            BucketLog log)
             implements AmongPeers {
         @Override
         public SegmentLog.Source logs(TenantId tenant, SegmentLog.Source local) {

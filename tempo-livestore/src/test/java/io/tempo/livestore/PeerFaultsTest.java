@@ -30,6 +30,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -260,6 +261,21 @@ class PeerFaultsTest {
 
         assertThat(other.query().missing()).isEmpty();
         assertThat(other.blocks.blocks(TENANT).live()).isEmpty();
+    }
+
+    @Test
+    void aBlockOfOldSpansIsShownUntilTheOthersHaveListedIt() throws IOException {
+        Instance owner = peers.start(LOCAL);
+        owner.send(Requests.trace(1, 1, 3, Instant.parse("2025-12-01T00:00:00Z")));
+        Instance other = peers.start(LOCAL);
+
+        owner.flush();
+        owner.store.liveStore().orElseThrow().sweep();
+
+        assertThat(other.blocks.blocks(TENANT).live()).isEmpty();
+        assertThat(owner.blocks.blocks(TENANT).live().getFirst().endTime())
+                .isBefore("2025-12-02T00:00:00Z");
+        peers.assertWhole(other);
     }
 
     private Lease takeLease(String holder) throws IOException {

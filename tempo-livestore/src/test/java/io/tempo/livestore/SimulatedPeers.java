@@ -328,7 +328,7 @@ final class SimulatedPeers implements AutoCloseable {
         private static LiveStoreSettings settings(Path directory) {
             return new LiveStoreSettings(
                     directory,
-                    Duration.ofMinutes(2),
+                    Duration.ofDays(60),
                     Duration.ofSeconds(1),
                     TICK,
                     Duration.ofSeconds(12),

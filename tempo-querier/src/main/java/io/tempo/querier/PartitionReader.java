@@ -22,6 +22,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /** Does jobs on the partitions of the span log that this process has. Thread-safe. */
@@ -68,8 +69,9 @@ public final class PartitionReader {
      *
      * @param result says what may be missing if the live-store is too far behind
      * @param lag how far it is behind, if that matters for the answer; zero otherwise
+     * @param older blocks in the result that are too old for the job to have named them as stored
      */
-    public record Outcome(JobResult result, Duration lag) {}
+    public record Outcome(JobResult result, Duration lag, List<UUID> older) {}
 
     /**
      * Does a job; as {@link io.tempo.querier.job.JobRunner#run}.
@@ -91,8 +93,15 @@ public final class PartitionReader {
                 lagged.increment();
                 unreadable.add(scope.name() + ": its live-store is " + words(lag) + " behind");
             }
+            List<UUID> older =
+                    views.parts().stream()
+                            .filter(part -> part.endNanos() < scope.stored().sinceNanos())
+                            .map(RecentPart::blockId)
+                            .toList();
             return new Outcome(
-                    new JobResult(result.answer(), result.work().withUnreadable(unreadable)), lag);
+                    new JobResult(result.answer(), result.work().withUnreadable(unreadable)),
+                    lag,
+                    older);
         }
     }
 

@@ -1,9 +1,12 @@
 package io.tempo.querier.frontend;
 
+import static java.time.temporal.ChronoUnit.NANOS;
+
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
+import io.tempo.core.peers.Member;
 import io.tempo.core.peers.Roster;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
@@ -12,6 +15,7 @@ import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.StoredBlocks;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -38,6 +42,12 @@ record RecentPlaces(
 
     /** By identity of the list: sorting a day's block ids costs more than a small query. */
     private static final Cache<TenantBlocks, StoredBlocks> STORED =
+            Caffeine.newBuilder().weakKeys().build();
+
+    /** Longer than members normally keep a block; see {@link StoredBlocks}. */
+    private static final Duration NAMED_TO_PEERS = Duration.ofHours(1);
+
+    private static final Cache<TenantBlocks, StoredBlocks> STORED_LATELY =
             Caffeine.newBuilder().weakKeys().build();
 
     /** What a view has, and the blocks that it does not have. */
@@ -90,12 +100,36 @@ record RecentPlaces(
 
     /** All blocks, and of each instance's recent data what is not in them. */
     static RecentPlaces of(Roster roster, TenantBlocks listed, Instant now) {
-        StoredBlocks stored = stored(listed, now.minus(RecentPartitions.KEPT_AT_MOST));
+        List<Scope.Partitions> partitions = new ArrayList<>();
+        for (Member peer : roster.members()) {
+            StoredBlocks stored =
+                    peer.isOld()
+                            ? stored(listed, now.minus(RecentPartitions.KEPT_AT_MOST))
+                            : storedLately(listed, now.minus(NAMED_TO_PEERS));
+            partitions.add(new Scope.Partitions(peer, stored));
+        }
         return new RecentPlaces(
-                List.of(),
-                roster.members().stream().map(peer -> new Scope.Partitions(peer, stored)).toList(),
-                listed.live(),
-                roster.doubt().stream().toList());
+                List.of(), partitions, listed.live(), roster.doubt().stream().toList());
+    }
+
+    private static StoredBlocks storedLately(TenantBlocks listed, Instant oldest) {
+        // A second later, since metas round their times.
+        long sinceNanos = Instant.EPOCH.until(oldest.plusSeconds(1), NANOS);
+        // The cached value must not refer to its key, so the test for older blocks is added later.
+        StoredBlocks named =
+                STORED_LATELY.get(
+                        listed,
+                        _ ->
+                                collectStored(listed, oldest)
+                                        .since(sinceNanos, block -> false));
+        return named.since(named.sinceNanos(), block -> isStored(listed, block));
+    }
+
+    /** A pass over the list: it is asked only about the few blocks of members that are unnamed. */
+    private static boolean isStored(TenantBlocks listed, UUID block) {
+        return listed.isReplaced(block)
+                || listed.live().stream().anyMatch(meta -> meta.blockId().equals(block))
+                || listed.compacted().stream().anyMatch(c -> c.meta().blockId().equals(block));
     }
 
     /** The places of recent data alone: some of the parts, and all that the partitions have. */

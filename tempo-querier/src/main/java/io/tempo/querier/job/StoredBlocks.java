@@ -3,13 +3,22 @@ package io.tempo.querier.job;
 import com.google.protobuf.ByteString;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * Blocks whose spans a query gets from object storage, so that it does not want them from the span
  * log. Made once for a query and shared by its jobs. Immutable.
+ *
+ * <p>An instance among peers {@linkplain #since names} only the blocks of the last hour. A member
+ * that holds older ones says which, and is asked again {@linkplain #withOlder with those}.
  *
  * <p>As bytes, the ids one after the other: 16 bytes each, the most significant first, in ascending
  * order of the bytes.
@@ -24,8 +33,16 @@ public final class StoredBlocks {
     private final ByteString bytes;
     private final ByteBuffer ids;
     private final int size;
+    private final long sinceNanos;
+    private final Predicate<UUID> older;
 
     private StoredBlocks(ByteString bytes) {
+        this(bytes, 0, block -> false);
+    }
+
+    private StoredBlocks(ByteString bytes, long sinceNanos, Predicate<UUID> older) {
+        this.sinceNanos = sinceNanos;
+        this.older = older;
         this.bytes = bytes;
         this.ids = bytes.asReadOnlyByteBuffer();
         this.size = bytes.size() / ID_BYTES;
@@ -64,6 +81,41 @@ public final class StoredBlocks {
         return blocks;
     }
 
+    /**
+     * The same, where only blocks that end at a time or later are named by their ids.
+     *
+     * @param nanos that time, in unix nanoseconds
+     * @param older tells the other blocks; it is not sent to other processes
+     */
+    public StoredBlocks since(long nanos, Predicate<UUID> older) {
+        return new StoredBlocks(bytes, nanos, older);
+    }
+
+    /** Blocks that end before this time, in unix nanoseconds, may be unnamed; 0 if none are. */
+    public long sinceNanos() {
+        return sinceNanos;
+    }
+
+    /** The same with those of some older blocks named that are stored; empty if none of them is. */
+    public Optional<StoredBlocks> withOlder(Collection<UUID> candidates) {
+        Set<UUID> all = new HashSet<>(candidates);
+        all.removeIf(older.negate());
+        if (all.isEmpty()) {
+            return Optional.empty();
+        }
+        all.addAll(named());
+        return Optional.of(of(all));
+    }
+
+    /** The ids that are named. */
+    public List<UUID> named() {
+        List<UUID> named = new ArrayList<>();
+        for (int at = 0; at < size * ID_BYTES; at += ID_BYTES) {
+            named.add(new UUID(ids.getLong(at), ids.getLong(at + Long.BYTES)));
+        }
+        return named;
+    }
+
     private static long high(UUID id) {
         return id.getMostSignificantBits();
     }
@@ -98,10 +150,10 @@ public final class StoredBlocks {
                 to = middle - 1;
             }
         }
-        return false;
+        return older.test(block);
     }
 
-    /** How many there are. */
+    /** How many are named. */
     public int size() {
         return size;
     }
@@ -113,7 +165,9 @@ public final class StoredBlocks {
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof StoredBlocks blocks && blocks.bytes.equals(bytes);
+        return other instanceof StoredBlocks blocks
+                && blocks.bytes.equals(bytes)
+                && blocks.sinceNanos == sinceNanos;
     }
 
     @Override

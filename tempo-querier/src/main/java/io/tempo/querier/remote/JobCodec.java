@@ -310,12 +310,16 @@ final class JobCodec {
                 .setPartition(numbers.getFirst())
                 .addAllFurtherPartitions(numbers.subList(1, numbers.size()))
                 .setStored(scope.stored().toBytes())
+                .setStoredSinceNanos(scope.stored().sinceNanos())
                 .build();
     }
 
     private static Scope.Partitions partitions(PartitionMessage message) {
         List<Integer> numbers = new ArrayList<>(message.getFurtherPartitionsList());
         numbers.addFirst(message.getPartition());
-        return new Scope.Partitions(numbers, StoredBlocks.of(message.getStored()));
+        return new Scope.Partitions(
+                numbers,
+                StoredBlocks.of(message.getStored())
+                        .since(message.getStoredSinceNanos(), block -> false));
     }
 }

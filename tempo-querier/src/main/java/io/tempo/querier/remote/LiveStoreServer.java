@@ -16,6 +16,7 @@ import io.tempo.querier.PartitionReader;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.StoredBlocks;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,6 +110,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
         private final RecentJob job;
         private final ServerCallStreamObserver<RecentJobOutcome> querier;
         private Duration lag = Duration.ZERO;
+        private StoredBlocks older = StoredBlocks.NONE;
         private volatile boolean abandoned;
 
         Serving(RecentJob job, ServerCallStreamObserver<RecentJobOutcome> querier) {
@@ -145,6 +147,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
         private JobResult read(Job asked, JobControl control) throws NotOwnedException {
             PartitionReader.Outcome outcome = reader.run(asked, control);
             lag = outcome.lag();
+            older = StoredBlocks.of(outcome.older());
             return outcome.result();
         }
 
@@ -155,7 +158,9 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
             RecentJobOutcome.Builder message = RecentJobOutcome.newBuilder();
             switch (outcome) {
                 case JobExecution.Outcome.Done done ->
-                        message.setDone(done.message()).setLagNanos(lag.toNanos());
+                        message.setDone(done.message())
+                                .setLagNanos(lag.toNanos())
+                                .setOlderBlocks(older.toBytes());
                 case JobExecution.Outcome.Failed failed -> message.setFailed(failed.message());
             }
             try {

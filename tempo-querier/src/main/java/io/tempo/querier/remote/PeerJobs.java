@@ -17,6 +17,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.StoredBlocks;
 
 import java.io.IOException;
 import java.util.List;
@@ -103,7 +104,20 @@ public final class PeerJobs implements JobRunner {
                                         .run(message)),
                         control);
         if (outcome.hasDone()) {
-            return AnswerCodec.decode(outcome.getDone(), job);
+            // Rare: the member has late spans, which the query also reads from object storage.
+            Optional<StoredBlocks> more =
+                    ((Scope.Partitions) job.scope())
+                            .stored()
+                            .withOlder(StoredBlocks.of(outcome.getOlderBlocks()).named());
+            return more.isEmpty()
+                    ? AnswerCodec.decode(outcome.getDone(), job)
+                    : ask(
+                            member,
+                            new Job(
+                                    job.tenant(),
+                                    job.task(),
+                                    new Scope.Partitions(member, more.get())),
+                            control);
         }
         JobFailed failure = outcome.getFailed();
         switch (failure.getKind()) {

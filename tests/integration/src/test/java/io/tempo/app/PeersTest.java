@@ -36,6 +36,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -59,16 +60,21 @@ class PeersTest {
     }
 
     private void start(int count, String log, String yaml) throws StartException {
+        start(count, log, "", yaml);
+    }
+
+    /** Likewise, with further keys of {@code live_store}. */
+    private void start(int count, String log, String liveStore, String yaml) throws StartException {
         for (int i = 0; i < count; i++) {
             TestTempo tempo =
                     TestTempo.startOn(
                             "backend: local\n    local: {path: \"%s/blocks\"}".formatted(folder),
                             """
                             peers: {enabled: true, log: %s, heartbeat_timeout: 5m}
-                            live_store: {wal: {path: "%s/live-%d"}}
+                            live_store: {wal: {path: "%s/live-%d", ingestion_time_range_slack: 72h}, %s}
                             %s
                             """
-                                    .formatted(log, folder, started++, yaml));
+                                    .formatted(log, folder, started++, liveStore, yaml));
             instances.add(tempo);
             clients.add(tempo.client());
             clients.getLast().awaitReady();
@@ -86,7 +92,11 @@ class PeersTest {
 
     /** A request with one span of each trace: the client's side of a call, or the server's. */
     private static byte[] side(boolean server) {
-        long now = System.currentTimeMillis() * 1_000_000;
+        return side(server, Instant.now());
+    }
+
+    private static byte[] side(boolean server, Instant end) {
+        long now = end.toEpochMilli() * 1_000_000;
         List<String> spans = new ArrayList<>();
         for (int trace = 1; trace <= TRACES; trace++) {
             spans.add(
@@ -184,6 +194,30 @@ class PeersTest {
         assertThat(Pattern.compile("tempo_peers_\\w+").matcher(used).results())
                 .isNotEmpty()
                 .allSatisfy(name -> assertThat(metrics).containsPattern(name.group() + "[{ ]"));
+    }
+
+    /** A job names only the latest blocks, so their owner must say that it holds an older one. */
+    @Test
+    void lateSpansAreCountedOnceWhileTheirOwnerHoldsTheirBlock() throws Exception {
+        String soon = "max_block_duration: 1s, flush_check_period: 200ms, max_trace_idle: 200ms";
+        start(1, "local", soon, "");
+        Instant end = Instant.now().minus(Duration.ofHours(30));
+        send(0, side(false, end));
+        Eventually.until(
+                "the block is flushed",
+                () -> clients.getFirst().get("/metrics").body().contains("blocks_flushed_total 1"));
+
+        start(1, "local", "");
+
+        String count =
+                "/api/metrics/query?start=%d&end=%d&q=%s"
+                        .formatted(
+                                end.getEpochSecond() - 60,
+                                end.getEpochSecond() + 60,
+                                TestTempo.encode("{} | count_over_time()"));
+        for (TempoClient client : clients) {
+            assertThat(client.json(count).at("/series/0/value").asInt()).isEqualTo(TRACES);
+        }
     }
 
     @Test
