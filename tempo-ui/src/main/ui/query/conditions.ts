@@ -77,11 +77,15 @@ export function filterOf(query: string): Condition[] | undefined {
   return conditionsOf(stagesOf(query).spans);
 }
 
+export function asksForRoots(query: string): boolean {
+  return filterOf(query)?.some((one) => conditionText(one) === conditionText(ROOT)) ?? false;
+}
+
 /** Whether a query is about whole traces, rather than specific spans in them. */
 export function wantsTraces(query: string): boolean {
   const { spans, columns } = stagesOf(query);
   const conditions = conditionsOf(spans);
-  const ofRoots = conditions?.some((one) => conditionText(one) === conditionText(ROOT));
+  const ofRoots = asksForRoots(query);
   const isOfTrace = ({ field }: Condition) =>
     /^(trace:|traceDuration$|root)/.test(field) || (ofRoots && [ROOT.field, FAILED.field].includes(field));
   return columns.length === 0 && (conditions?.every(isOfTrace) ?? false);

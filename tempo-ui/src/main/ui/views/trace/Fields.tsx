@@ -2,7 +2,8 @@ import { fieldName } from '../../api/tags';
 import { literalOf, textOf, visible, type Attribute } from '../../api/values';
 import { LongText } from '../../parts/LongText';
 import { Copy, CopyIcon } from '../../parts/Parts';
-import { narrowed, type Condition } from '../../query/conditions';
+import { asksForRoots, narrowed, queryOf, type Condition } from '../../query/conditions';
+import { selecting } from '../../query/spanFilters';
 import { linkTo, useView, type View } from '../../state/url';
 import { prettyPrint } from '../../trace/prettyPrint';
 
@@ -98,7 +99,10 @@ export function FieldName({ name }: { name: string }) {
 }
 
 function searchFor(view: View, condition: Condition): string {
-  return linkTo({ q: narrowed(view.q ?? '', condition), since: view.since, start: view.start, end: view.end });
+  const query = view.q ?? '';
+  // The span need not be the root that the query asks for.
+  const q = asksForRoots(query) ? `${selecting(query)} && ${queryOf([condition])}` : narrowed(query, condition);
+  return linkTo({ q, since: view.since, start: view.start, end: view.end });
 }
 
 /** Only web URLs become links; everything else is text. */
