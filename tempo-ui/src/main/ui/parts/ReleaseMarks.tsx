@@ -6,8 +6,8 @@ import { currentView } from '../state/url';
 import { shortened, time } from './format';
 
 const MOST = 12;
-/** Pixels for a label. */
-const LABEL = 130;
+/** Pixels for a character of a label. */
+const CHARACTER = 6.5;
 
 /** The releases in a range. Charts are drawn without them while they load, or if they cannot be read. */
 export function useReleases(range: Range | undefined): Release[] {
@@ -33,15 +33,19 @@ export function ReleaseMarks({ releases, x, area }: Props) {
     if (at === undefined || left < area.left || left > area.right) {
       return [];
     }
-    const labelled = left <= free && left - LABEL > 0;
-    free = labelled ? left - LABEL : free;
+    const label = visible(shortened(`${service} ${version}`, 20));
+    const width = 8 + CHARACTER * label.length;
+    // After the line, where the version runs, if there is room.
+    const isAfter = left + width <= Math.min(free, area.right + 10);
+    const labelled = isAfter || (left <= free && left > width);
+    free = labelled ? left - (isAfter ? 0 : width) : free;
     return (
       <g class="release">
         <title>{visible(`${service} ${version} appears at about ${time(1000 * at)}`)}</title>
         <line x1={left} x2={left} y1={area.top} y2={area.bottom} />
         {labelled && (
-          <text x={left - 4} y={area.top + 8} text-anchor="end">
-            {visible(shortened(`${service} ${version}`, 20))}
+          <text x={left + (isAfter ? 4 : -4)} y={area.top + 8} text-anchor={isAfter ? 'start' : 'end'}>
+            {label}
           </text>
         )}
       </g>

@@ -50,7 +50,7 @@ export function ComparedSpans(props: Props) {
             {now.bars.map((part) => (
               <Bar window={window} kind="after" {...part} />
             ))}
-            <Beside window={window} {...place} label={Math.min(WIDEST, WIDER * label)}>
+            <Beside window={window} {...place} label={Math.min(WIDEST, (row.run < 0 ? 1 : 1.6) * WIDER * label)}>
               {textFor(changes[row.place]!, row, before, now)}
             </Beside>
           </>

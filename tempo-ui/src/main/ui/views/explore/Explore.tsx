@@ -91,7 +91,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
   // Once the user has chosen a field, the charts have a line for each of the first rows.
   const lines = (measure: keyof Step) =>
     groups
-      .filter(({ steps }) => steps.size > 0)
+      .filter(({ steps, failed }) => steps.size > 0 && (failed > 0 || measure !== 'failing'))
       .slice(0, MOST_LINES)
       .map((group) => seriesFor(group, grouped.value!.by, measure));
   return (

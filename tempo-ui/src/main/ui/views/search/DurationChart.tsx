@@ -5,7 +5,7 @@ import { axisTime, duration, roundTimes } from '../../parts/format';
 import { useWidth } from '../../parts/Parts';
 import type { Selection } from '../../query/selection';
 
-const HEIGHT = 168;
+const HEIGHT = 196;
 const LEFT = 56;
 const RIGHT = 12;
 const TOP = 8;

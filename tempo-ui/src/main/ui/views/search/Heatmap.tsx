@@ -46,7 +46,7 @@ export function Heatmap({ density, noun, ...chosen }: Props) {
             ];
             const box = (from: number, to: number) =>
               `M${left.toFixed(1)} ${from.toFixed(1)}H${Math.max(right, left + 1).toFixed(1)}V${to.toFixed(1)}H${left.toFixed(1)}z`;
-            const cut = bottom - (failed && Math.max(2, ((bottom - top) * failed) / spans));
+            const cut = bottom - (failed && Math.max(1, ((bottom - top) * failed) / spans));
             const shade = shades[Math.min(SHADES - 1, Math.floor(SHADES * Math.sqrt(spans / most)))]!;
             shade.fine += cut > top ? box(top, cut) : '';
             shade.failed += failed ? box(cut, bottom) : '';
