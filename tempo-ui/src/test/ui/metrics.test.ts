@@ -1,7 +1,6 @@
-import { unitOf, type Series } from '../../main/ui/api/metrics';
+import { unitOf } from '../../main/ui/api/metrics';
 import { amount } from '../../main/ui/parts/format';
 import { alsoWith, leavesSpansOpen } from '../../main/ui/query/spanFilters';
-import { comparisonOf } from '../../main/ui/views/explore/differences';
 import { equal, test } from './testing';
 
 test('a query tells the unit of its series', () => {
@@ -26,63 +25,5 @@ test('requests are counted unless the query says which spans it means', () => {
   equal(
     alsoWith('{ name = "a" } | rate()', 'kind = server || kind = client'),
     '{ name = "a" && (kind = server || kind = client) }',
-  );
-});
-
-const counted = (type: string, key: string, value: string, count: number): Series => ({
-  labels: [
-    { key: '__meta_type', value: { stringValue: type } },
-    { key, value: { stringValue: value } },
-  ],
-  value: count,
-});
-
-test('fields are ranked by how far their shares differ', () => {
-  const { selected, others, differences } = comparisonOf([
-    counted('selection_total', 'name', 'nil', 10),
-    counted('baseline_total', 'name', 'nil', 100),
-    counted('selection', 'name', 'GET', 5),
-    counted('selection', 'name', 'POST', 5),
-    counted('baseline', 'name', 'GET', 50),
-    counted('baseline', 'name', 'POST', 50),
-    // Half of the selected spans have it, and no others.
-    counted('selection_total', 'span.with blank', 'nil', 5),
-    counted('selection', 'span.with blank', 'x', 5),
-    counted('selection_total', 'kind', 'nil', 10),
-    counted('baseline_total', 'kind', 'nil', 100),
-    counted('selection', 'kind', 'server', 10),
-    counted('baseline', 'kind', 'client', 100),
-  ]);
-  equal([selected, others], [10, 100]);
-  equal(
-    differences.map(({ evidence, hasMore, ...rest }) => rest),
-    [
-      {
-        field: 'kind',
-        distance: 1,
-        values: [
-          { text: 'server', literal: 'server', selected: 1, others: 0 },
-          { text: 'client', literal: 'client', selected: 0, others: 1 },
-        ],
-      },
-      { field: 'span."with blank"', distance: 0.5, values: [{ text: 'x', literal: '"x"', selected: 0.5, others: 0 }] },
-    ],
-  );
-});
-
-test('a value that many selected spans share outranks ids, which differ by chance', () => {
-  const ids = Array.from({ length: 40 }, (_, i) => counted(i < 20 ? 'selection' : 'baseline', 'span.id', `id-${i}`, 1));
-  const totals = ['span.id', 'span.qty'].flatMap((key) => [
-    counted('selection_total', key, 'nil', 20),
-    counted('baseline_total', key, 'nil', 20),
-  ]);
-  const quantities = [
-    counted('selection', 'span.qty', '0', 10),
-    counted('selection', 'span.qty', '1', 10),
-    counted('baseline', 'span.qty', '1', 20),
-  ];
-  equal(
-    comparisonOf([...ids, ...totals, ...quantities]).differences.map(({ field }) => field),
-    ['span.qty', 'span.id'],
   );
 });

@@ -103,6 +103,17 @@ export function OnlyTheLast({ length }: { length: string | undefined }) {
   );
 }
 
+/** What the server says about the limits of an answer. */
+export function Warnings({ texts = [] }: { texts: string[] | undefined }) {
+  return (
+    <>
+      {texts.map((text) => (
+        <p class="note">{visible(text)}</p>
+      ))}
+    </>
+  );
+}
+
 function TenantForm() {
   const field = useRef<HTMLInputElement>(null);
   const choose = (event: Event) => {

@@ -1,6 +1,6 @@
 import { releasesOf, type Release } from '../api/releases';
 import { visible } from '../api/values';
-import { useAnswer } from '../state/answer';
+import { useAnswer, type Answer } from '../state/answer';
 import type { Range } from '../state/range';
 import { currentView } from '../state/url';
 import { shortened, time } from './format';
@@ -9,11 +9,19 @@ const MOST = 12;
 /** Pixels for a character of a label. */
 const CHARACTER = 6.5;
 
-/** The releases in a range. Charts are drawn without them while they load, or if they cannot be read. */
-export function useReleases(range: Range | undefined): Release[] {
-  return (
-    useAnswer(async (signal) => range && releasesOf(range, signal), [range?.start, range?.end, currentView().tenant])
-      .value ?? []
+/** Seconds. Over longer ranges, reading the version of every span costs more than the marks are worth. */
+const LONGEST_MARKED = 6 * 3600;
+
+/**
+ * The releases in a range. Charts are drawn without them while they load, or if they cannot be read.
+ *
+ * @param needed whether to read them however long the range is
+ */
+export function useReleases(range: Range | undefined, needed = false): Answer<Release[] | undefined> {
+  const wanted = range && (needed || range.end - range.start <= LONGEST_MARKED);
+  return useAnswer(
+    async (signal) => (wanted ? releasesOf(range, signal) : undefined),
+    [wanted, range?.start, range?.end, currentView().tenant],
   );
 }
 

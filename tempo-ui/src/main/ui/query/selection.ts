@@ -1,3 +1,4 @@
+import type { View } from '../state/url';
 import { conditionsOf, narrowed, queryOf, type Condition } from './conditions';
 import { stagesOf, written } from './stages';
 
@@ -17,6 +18,27 @@ export function durationConditions(field: string, { over, upTo }: Selection): Co
     ...(over === undefined ? [] : [{ field, operator: '>', value: durationLiteral(over, Math.floor) }]),
     ...(upTo === undefined ? [] : [{ field, operator: '<=', value: durationLiteral(upTo, Math.ceil) }]),
   ];
+}
+
+/** The parameters of the page that compares a selection with the rest. */
+export function selectionParameters(field: string, selection: Selection): View {
+  return {
+    against: 'rest',
+    sel: queryOf(durationConditions(field, selection)) || '{ }',
+    selstart: String(Math.floor(selection.from / 1000)),
+    selend: String(Math.ceil(selection.to / 1000)),
+  };
+}
+
+/** The duration bounds in a filter, as {@link durationConditions} writes them. */
+export function boundsIn(filter: string, field: string): Pick<Selection, 'over' | 'upTo'> {
+  const bound = (sign: string) => {
+    const literal = conditionsOf(filter)?.find((one) => one.field === field && one.operator[0] === sign)?.value ?? '';
+    const [, number, unit] = /^([\d.]+)(\D+)$/.exec(literal) ?? [];
+    const size = UNITS.find(([name]) => name === unit)?.[1];
+    return size && Number(number) * size;
+  };
+  return { over: bound('>'), upTo: bound('<') };
 }
 
 /** Narrows a query to a selection. Wider bounds on the same field are removed. */

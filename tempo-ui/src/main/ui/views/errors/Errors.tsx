@@ -1,62 +1,61 @@
 import { useEffect, useState } from 'preact/hooks';
 
-import { stepOf } from '../../api/metrics';
-import { useMeasurable } from '../../api/server';
+import { errorGroupsOf, type ErrorGroup } from '../../api/errors';
 import { visible } from '../../api/values';
-import { simpleName } from '../../parts/Failure';
-import { count, time } from '../../parts/format';
-import { OnlyTheLast, Problem, Service } from '../../parts/Parts';
+import { simpleName, withPeer } from '../../parts/Failure';
+import { count, shortened, time } from '../../parts/format';
+import { Service, Warnings } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
+import { stagesOf } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
-import type { Range } from '../../state/range';
-import { linkTo, useView, type View } from '../../state/url';
-import { errorGroupsOf, examplesOf, type ErrorGroup } from './errorGroups';
+import { rangeOf, type Range } from '../../state/range';
+import { change, linkTo, useView, type View } from '../../state/url';
+import { WhoIsHit } from './WhoIsHit';
 
-/** Each row makes requests of its own. */
-const ROWS = 15;
-
-/** The errors in the matching traces, grouped by the service, operation and exception where they originated. */
+/** The errors in the matching traces, in groups by where and how they began. */
 export function Errors() {
   const view = useView();
   const [again, setAgain] = useState(0);
-  const [most, setMost] = useState(ROWS);
-  const { range, only } = useMeasurable(view, again);
   const { value, failure, running } = useAnswer(
-    async (signal) => range && { range, groups: await errorGroupsOf(view.q ?? '', range, signal) },
-    [view.q, range, view.tenant],
+    async (signal) => {
+      const [query, range] = [stagesOf(view.q ?? '').spans, rangeOf(view)];
+      return { query, range, ...(await errorGroupsOf(query, range, signal)) };
+    },
+    [view.q, view.since, view.start, view.end, view.tenant, again],
   );
   useEffect(() => {
     document.title = 'Errors – tempo';
   }, []);
-  const groups = value?.groups ?? [];
-  const errors = groups.reduce((sum, { spans }) => sum + spans, 0);
+  const about = value?.sample.sampled ? 'about ' : '';
   return (
     <>
       <QueryBar view={view} action="Show" failure={failure} onAgain={() => setAgain((n) => n + 1)} />
-      <OnlyTheLast length={only} />
-      {value && groups.length > 0 && (
+      {!value && running && (
+        <p class="loading older" role="status">
+          Reading the errors …
+        </p>
+      )}
+      <Warnings texts={value?.warnings} />
+      {value && value.groups.length > 0 && (
         <>
           <div class="summary">
             <p role="status">
-              <b>{`${count(errors, 'error')} of ${count(groups.length, 'kind')}`}</b> · counted where they began, not in
-              the callers that failed with them
+              <b>{`${about}${count(value.failedRequests, 'request')} failed`}</b>
+              {value.handledRequests > 0 &&
+                ` · ${about}${value.handledRequests.toLocaleString('en')} handled their errors`}
+              {` · ${count(value.groups.length + value.omittedGroups, 'kind')} of error`}
+              {value.omittedGroups > 0 && `, the first ${value.groups.length} are listed`}
+              {about && ` · from a sample of ${count(value.sample.traces, 'trace')}`}
             </p>
           </div>
           <ol class={running ? 'error-groups older' : 'error-groups'}>
-            {groups.slice(0, most).map((group) => (
-              <Group key={group.query} group={group} range={value.range} view={view} />
+            {value.groups.map((group) => (
+              <Group key={group.id} group={group} query={value.query} range={value.range} view={view} />
             ))}
           </ol>
         </>
       )}
-      {groups.length > most && (
-        <p class="more">
-          <button type="button" onClick={() => setMost(most + ROWS)}>
-            Show more
-          </button>
-        </p>
-      )}
-      {value && groups.length === 0 && !running && (
+      {value?.groups.length === 0 && !running && (
         <div class="nothing">
           <h1>No errors in this time</h1>
           <p>No span of the traces that match has the status error.</p>
@@ -66,58 +65,63 @@ export function Errors() {
   );
 }
 
-function Group({ group, range, view: { since, start, end } }: { group: ErrorGroup; range: Range; view: View }) {
-  const { value, failure } = useAnswer((signal) => examplesOf(group, range, signal), [group]);
-  const newest = value?.examples[0];
-  const traces = linkTo({ since, start, end, q: group.query });
+function Group({ group, query, range, view }: { group: ErrorGroup; query: string; range: Range; view: View }) {
+  const spans = { since: view.since, start: view.start, end: view.end, q: group.query };
+  const isOpen = view.group === group.id;
+  const others = group.requests - group.failed;
   return (
-    <li>
+    <li class={group.failed > 0 ? '' : 'handled'}>
       <div class="about">
         <h2>
-          <a href={traces} title={visible(group.exception)}>
-            {visible(simpleName(group.exception) || newest?.message || 'No exception')}
+          <a href={linkTo(spans)} title={visible(group.exceptionType) || 'Show their traces'}>
+            {group.exceptionType && <strong>{`${visible(simpleName(group.exceptionType))} `}</strong>}
+            {visible(shortened(group.message, 240)) || (group.exceptionType ? '' : 'No message')}
           </a>
         </h2>
         <p>
-          <Service name={group.service || 'unnamed'} /> {visible(group.name)}
+          <Service name={group.service || 'unnamed'} /> {visible(withPeer(group.operation, group.peer, group.message))}
+          <button
+            type="button"
+            class="quiet"
+            aria-expanded={isOpen}
+            onClick={() => change({ group: isOpen ? undefined : group.id }, true)}
+          >
+            Who is hit
+          </button>
         </p>
-        {group.exception && <p class="why">{visible(newest?.message ?? '')}</p>}
-        {failure !== undefined && <Problem failure={failure} />}
       </div>
-      <a class="total wrongs" href={traces} title="Show their traces">
-        {count(group.spans, 'time')}
+      <a class="total" href={linkTo(spans)} title="Show their traces">
+        {group.failed > 0 && <b class="wrongs">{`${group.failed.toLocaleString('en')} failed`}</b>}
+        {others > 0 && <span>{`${others.toLocaleString('en')} handled`}</span>}
       </a>
-      <Trend group={group} range={range} />
+      <Trend counts={group.counts} />
       <dl>
         <dt>First</dt>
-        <dd>{value?.first === undefined ? '…' : time(value.first)}</dd>
+        <dd>{time(group.firstUnixMs)}</dd>
         <dt>Last</dt>
-        <dd>{newest ? time(newest.start) : '…'}</dd>
+        <dd>{time(group.lastUnixMs)}</dd>
         <dt>Examples</dt>
         <dd class="examples">
-          {value?.examples.map(({ traceId, spanId }) => (
-            <a href={linkTo({ since, start, end, q: group.query, p: 'trace', id: traceId, span: spanId })}>
-              {traceId.slice(0, 7)}
+          {group.examples.map(({ traceID, spanID, startUnixMs }) => (
+            <a href={linkTo({ ...spans, p: 'trace', id: traceID, span: spanID })} title={`Trace ${traceID}`}>
+              {time(startUnixMs).slice(-8)}
             </a>
           ))}
         </dd>
       </dl>
+      {isOpen && <WhoIsHit group={group} query={query} range={range} view={view} />}
     </li>
   );
 }
 
 /** A bar for each step of the range. */
-function Trend({ group, range }: { group: ErrorGroup; range: Range }) {
-  const step = stepOf(range);
-  const samples = (group.series.samples ?? [])
-    .map(({ timestampMs, value }) => ({ at: Number(timestampMs) / 1000 - range.start, spans: Number(value ?? 0) }))
-    .filter(({ spans }) => spans > 0);
-  const most = Math.max(...samples.map(({ spans }) => spans));
+function Trend({ counts }: { counts: number[] }) {
+  const most = Math.max(...counts);
   return (
-    <svg class="trend" viewBox={`0 0 ${range.end - range.start} 100`} preserveAspectRatio="none" aria-hidden="true">
-      {samples.map(({ at, spans }) => (
-        <rect x={Math.max(0, at - step)} width={0.8 * step} y={92 - (92 * spans) / most} height={100} />
-      ))}
+    <svg class="trend" viewBox={`0 0 ${counts.length} 100`} preserveAspectRatio="none" aria-hidden="true">
+      {counts.map(
+        (requests, step) => requests > 0 && <rect x={step} width={0.8} y={92 - (92 * requests) / most} height={100} />,
+      )}
     </svg>
   );
 }

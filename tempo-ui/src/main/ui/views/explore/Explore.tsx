@@ -13,36 +13,26 @@ import { alsoWith, fitted, leavesSpansOpen, REQUESTS, selecting } from '../../qu
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { linkTo, useView, type View } from '../../state/url';
-import { Explain } from './Explain';
 import { groupsOf, ORDERS, seriesFor } from './groups';
 import { GroupChoices, GroupTable } from './GroupTable';
 import type { Step } from './trend';
 
 const MOST_LINES = 6;
 
-/** An overview of a query's spans, and how some of them differ from the others. */
+/** An overview of a query's spans. */
 export function Explore() {
   const view = useView();
   const [again, setAgain] = useState(0);
   const { range, only } = useMeasurable(view, again);
   useEffect(() => {
-    document.title = `${view.tab === 'explain' ? 'Explain' : 'Explore'} ${view.q ?? ''} – tempo`;
-  }, [view.tab, view.q]);
-  const tab = (name: string | undefined, text: string) => (
-    <a href={linkTo({ ...view, tab: name })} aria-current={view.tab === name ? 'page' : undefined}>
-      {text}
-    </a>
-  );
+    document.title = `Explore ${view.q ?? ''} – tempo`;
+  }, [view.q]);
   return (
     <>
       <QueryBar view={view} action="Explore" onAgain={() => setAgain((n) => n + 1)} />
-      <nav class="views" aria-label="Explore">
-        {tab(undefined, 'Overview')}
-        {tab('explain', 'Explain')}
-      </nav>
+
       <OnlyTheLast length={only} />
-      {range &&
-        (view.tab === 'explain' ? <Explain view={view} range={range} /> : <Measures view={view} range={range} />)}
+      {range && <Measures view={view} range={range} />}
     </>
   );
 }
@@ -75,7 +65,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
     },
     [spans, range, view.tenant],
   );
-  const releases = useReleases(value?.range);
+  const { value: releases } = useReleases(value?.range);
   const by = view.by ?? (query.includes(SERVICE) ? 'name' : SERVICE);
   const order = ORDERS[view.order ?? ''] ? view.order! : 'count';
   const grouped = useAnswer(

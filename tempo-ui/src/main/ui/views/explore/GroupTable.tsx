@@ -173,7 +173,15 @@ function Row({ view, by, spans, range, group, most }: Props & { group: Group; mo
       <td class="history" aria-hidden="true">
         <History group={group} range={range} />
       </td>
-      <td>{group.change && <span class={group.change.isWorse ? 'worse' : 'none'}>{group.change.text}</span>}</td>
+      <td>
+        {group.change &&
+          link(
+            { p: 'changes', against: 'before', q: inside, start: String(range.start), end: String(range.end) },
+            'What changed?',
+            group.change.text,
+            group.change.isWorse ? 'worse' : 'none',
+          )}
+      </td>
     </tr>
   );
 }

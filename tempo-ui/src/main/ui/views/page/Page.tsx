@@ -11,6 +11,7 @@ import { TimeMenu } from './TimeMenu';
 const TraceView = later(() => import('../trace/TraceView').then((view) => view.TraceView));
 const VIEWS: Record<string, ReturnType<typeof later>> = {
   errors: later(() => import('../errors/Errors').then((view) => view.Errors)),
+  changes: later(() => import('../changes/WhatChanged').then((view) => view.WhatChanged)),
   explore: later(() => import('../explore/Explore').then((view) => view.Explore)),
   map: later(() => import('../map/ServiceMap').then((view) => view.ServiceMap)),
   live: later(() => import('../live/Live').then((view) => view.Live)),
@@ -50,7 +51,9 @@ export function Page() {
   }, []);
   const [nextTheme, theme] = THEMES[settings.theme];
   const search = { q: view.q, since: view.since, start: view.start, end: view.end };
-  const page = view.p && (view.p === 'trace' || VIEWS[view.p]) ? view.p : 'search';
+  // Saved links may name the comparison as a tab of Explore.
+  const wanted = view.p === 'explore' && view.tab === 'explain' ? 'changes' : view.p;
+  const page = wanted && (wanted === 'trace' || VIEWS[wanted]) ? wanted : 'search';
   const Shown = VIEWS[page] ?? Search;
   const open = (event: SubmitEvent) => {
     event.preventDefault();
@@ -120,7 +123,7 @@ export function Page() {
       </header>
       <main class={page} tabIndex={-1}>
         {/* A hidden heading for the views that have no visible one. */}
-        {['search', 'errors', 'explore', 'map', 'live'].includes(page) && (
+        {['search', 'errors', 'changes', 'explore', 'map', 'live'].includes(page) && (
           <h1 class="unseen">{LINKS.find(([name]) => name === page)?.[1]}</h1>
         )}
         {page === 'trace' ? <TraceView key={view.id} /> : <Shown />}
@@ -162,7 +165,7 @@ export function Page() {
 
 /** Moves the focus to the first result or to the spans; false if the view has neither. */
 function focusContent(): boolean {
-  const first = document.querySelector<HTMLElement>('.found a, .error-groups a, .waterfall');
+  const first = document.querySelector<HTMLElement>('.found a, .error-groups a, .findings a, .waterfall');
   first?.focus();
   return first !== null;
 }
@@ -170,6 +173,7 @@ function focusContent(): boolean {
 const LINKS = [
   ['search', 'Search'],
   ['errors', 'Errors'],
+  ['changes', 'Changes'],
   ['explore', 'Explore'],
   ['map', 'Map'],
   ['live', 'Live'],

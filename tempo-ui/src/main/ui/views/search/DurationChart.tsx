@@ -1,18 +1,20 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
+import type { Release } from '../../api/releases';
 import { axisTime, duration, roundTimes } from '../../parts/format';
 import { useWidth } from '../../parts/Parts';
+import { ReleaseMarks } from '../../parts/ReleaseMarks';
 import type { Selection } from '../../query/selection';
 
 const HEIGHT = 196;
 const LEFT = 56;
 const RIGHT = 12;
-const TOP = 8;
+const TOP = 14;
 const BOTTOM = 22;
 /** The width of a time label in pixels. */
 const LABEL = 56;
-const MENU = { width: 330, height: 38 };
+const MENU = { width: 380, height: 38 };
 const ARROWS: Record<string, [right: number, up: number]> = {
   ArrowLeft: [-1, 0],
   ArrowRight: [1, 0],
@@ -28,7 +30,16 @@ interface Box {
   high: number;
 }
 
-interface Props {
+/** What a chart shows beside its data, and does with a selection. */
+export interface ChartExtras {
+  releases?: Release[];
+  /** A part to be outlined. */
+  marked?: Selection;
+  /** If given, a selection is passed here at the end of a drag or on Enter, and has no menu. */
+  onSelect?(selection: Selection): void;
+}
+
+interface Props extends ChartExtras {
   /** A short description of the chart. */
   label: string;
   /** Edges of columns in unix milliseconds, and of rows in nanoseconds; a selection goes from one to another. */
@@ -37,13 +48,23 @@ interface Props {
   /** Draws the content, given functions that map a time and a duration to coordinates. */
   children(x: (millis: number) => number, y: (nanos: number) => number): ComponentChildren;
   /** The summary of a selection, and its actions. */
-  menu(selection: Selection): ComponentChildren;
+  menu?(selection: Selection): ComponentChildren;
   /** Describes the cell under the pointer; "" if it is empty. */
   tip?(selection: Selection): string;
 }
 
 /** Time from left to right, durations upwards. Dragging, or the arrow keys, select a part. */
-export function DurationChart({ label, times, durations, children, menu, tip }: Props) {
+export function DurationChart({
+  label,
+  times,
+  durations,
+  children,
+  menu,
+  tip,
+  releases = [],
+  marked,
+  onSelect,
+}: Props) {
   const { element, width } = useWidth<HTMLDivElement>();
   const [drawn, setBox] = useState<Box>();
   const [hovered, setBelow] = useState<Box>();
@@ -85,11 +106,18 @@ export function DurationChart({ label, times, durations, children, menu, tip }: 
       high: Math.max(row, fromRow) + 1,
     });
   };
+  const finish = () => {
+    if (box && onSelect) {
+      onSelect(selectionOf(box));
+      setBox(undefined);
+    }
+  };
   const pressed = (event: KeyboardEvent) => {
     const [right, up] = ARROWS[event.key] ?? [0, 0];
     if (event.key === 'Escape') {
       setBox(undefined);
     } else if (event.key === 'Enter') {
+      finish();
       menuBox.current?.querySelector('a')?.focus();
     } else if (event.key === 'a' && (event.ctrlKey || event.metaKey)) {
       event.preventDefault();
@@ -126,6 +154,13 @@ export function DurationChart({ label, times, durations, children, menu, tip }: 
     over: low === 0 ? undefined : durations[low],
     upTo: high === rows ? undefined : durations[high],
   });
+  const outline = ({ from, to, over = 0, upTo = Infinity }: Selection, look: string) => {
+    const [left, right] = [x(Math.max(start, from)), x(Math.min(end, to))];
+    const [top, bottom] = [y(Math.min(durations.at(-1)!, upTo)), y(Math.max(durations[0]!, over))];
+    return (
+      right > left && bottom > top && <rect class={look} x={left} width={right - left} y={top} height={bottom - top} />
+    );
+  };
   const text = (!box && below && tip?.(selectionOf(below))) || '';
   const [menuLeft, menuTop] = box
     ? [
@@ -158,10 +193,11 @@ export function DurationChart({ label, times, durations, children, menu, tip }: 
             onPointerMove={moved}
             onPointerLeave={() => setBelow(undefined)}
             onPointerUp={(event) => {
-              if (anchor.current && !box) {
+              if (anchor.current && !box && !onSelect) {
                 stretch(cellAt(event));
               }
               anchor.current = undefined;
+              finish();
             }}
           >
             {levels(durations[0]!, durations.at(-1)!).map((level) => (
@@ -180,15 +216,12 @@ export function DurationChart({ label, times, durations, children, menu, tip }: 
                 </text>
               ))}
             {children(x, y)}
-            {box && (
-              <rect
-                class="drawn"
-                x={x(times[box.left]!)}
-                width={x(times[box.right]!) - x(times[box.left]!)}
-                y={y(durations[box.high]!)}
-                height={y(durations[box.low]!) - y(durations[box.high]!)}
-              />
-            )}
+            {box ? outline(selectionOf(box), 'drawn') : marked && outline(marked, 'marked')}
+            <ReleaseMarks
+              releases={releases}
+              x={x}
+              area={{ left: LEFT, right: width - RIGHT, top: TOP - 12, bottom: HEIGHT - BOTTOM }}
+            />
           </svg>
         )}
       </div>
@@ -204,7 +237,7 @@ export function DurationChart({ label, times, durations, children, menu, tip }: 
           {text}
         </p>
       )}
-      {box && (
+      {box && menu && (
         <div ref={menuBox} class="selected" role="status" style={{ left: `${menuLeft}px`, top: `${menuTop}px` }}>
           {menu(selectionOf(box))}
           <button type="button" class="quiet icon" aria-label="Select nothing" onClick={() => setBox(undefined)}>

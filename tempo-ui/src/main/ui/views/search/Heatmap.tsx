@@ -1,20 +1,22 @@
 import { count, duration, time } from '../../parts/format';
 import type { Selection } from '../../query/selection';
 import type { Density } from './density';
-import { DurationChart } from './DurationChart';
+import { DurationChart, type ChartExtras } from './DurationChart';
 import { SelectionMenu, type Chosen } from './SelectionMenu';
 
 const SHADES = 6;
 const SLICES = 4;
 
-interface Props extends Chosen {
+interface Props extends ChartExtras {
   density: Density;
   /** The unit that is counted: trace or span. */
   noun: string;
+  /** If given, a selection has a menu. */
+  chosen?: Chosen;
 }
 
 /** Span counts by start time and duration. Darker cells have more spans; the red part of a cell has errors. */
-export function Heatmap({ density, noun, ...chosen }: Props) {
+export function Heatmap({ density, noun, chosen, ...extras }: Props) {
   const { times, durations, cells } = density;
   const most = Math.max(...cells.map(({ spans }) => spans));
   const inside = (selection: Selection) => {
@@ -24,10 +26,14 @@ export function Heatmap({ density, noun, ...chosen }: Props) {
   return (
     <>
       <DurationChart
+        {...extras}
         label={`${noun}s by time and duration`}
         times={times}
         durations={durations}
-        menu={(selection) => <SelectionMenu {...chosen} selection={selection} {...inside(selection)} noun={noun} />}
+        menu={
+          chosen &&
+          ((selection) => <SelectionMenu {...chosen} selection={selection} {...inside(selection)} noun={noun} />)
+        }
         tip={(selection) => {
           const { spans, failed } = inside(selection);
           return spans > 0

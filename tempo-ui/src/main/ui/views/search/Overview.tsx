@@ -1,5 +1,6 @@
 import type { FoundTrace } from '../../api/search';
 import { measurable } from '../../api/server';
+import { useReleases } from '../../parts/ReleaseMarks';
 import { FAILED, narrowed, ROOT, wantsTraces } from '../../query/conditions';
 import { alsoWith, ONE_PER_TRACE, selecting } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
@@ -16,12 +17,12 @@ const TRACE_DURATION = 'trace:duration';
  * The unit that a search counts: traces, unless its query asks for specific spans. The queries select one span for
  * each, and for each failed one. A trace has failed if its root has.
  */
-export function countedBy(query: string): { noun: 'trace' | 'span'; all: string; failed: string } {
+export function countedBy(query: string): { noun: 'trace' | 'span'; field: string; all: string; failed: string } {
   const spans = selecting(query);
   const failed = narrowed(spans, FAILED);
   return wantsTraces(spans)
-    ? { noun: 'trace', all: alsoWith(spans, ONE_PER_TRACE), failed: narrowed(failed, ROOT) }
-    : { noun: 'span', all: spans, failed };
+    ? { noun: 'trace', field: TRACE_DURATION, all: alsoWith(spans, ONE_PER_TRACE), failed: narrowed(failed, ROOT) }
+    : { noun: 'span', field: 'duration', all: spans, failed };
 }
 
 /** A chart of all matches by time and duration: each trace if all are listed, else a heatmap of counts. */
@@ -37,17 +38,20 @@ export function Overview({
   view: View;
 }) {
   const counted = countedBy(view.q ?? '');
-  const field = counted.noun === 'trace' ? TRACE_DURATION : 'duration';
+  const { field } = counted;
   const shown = !measures(view.q ?? '');
   const { value: density, running } = useAnswer(
     async (signal) => (more && shown ? densityOf(counted, field, (await measurable(range)).range, signal) : undefined),
     [more, shown, counted.all, range, view.tenant],
   );
+  const { value: releases } = useReleases(
+    density && { start: density.times[0]! / 1000, end: density.times.at(-1)! / 1000 },
+  );
   if (!shown) {
     return null;
   }
   if (more && density) {
-    return <Heatmap density={density} noun={counted.noun} view={view} field={field} />;
+    return <Heatmap density={density} noun={counted.noun} releases={releases} chosen={{ view, field }} />;
   }
   return more && running ? <div class="durations" /> : <Scatter traces={traces} view={view} field={TRACE_DURATION} />;
 }

@@ -1,6 +1,10 @@
+import { changesOf } from '../../api/changes';
+import { visible } from '../../api/values';
 import { count } from '../../parts/format';
-import { queryOf } from '../../query/conditions';
-import { durationConditions, zoomed, type Selection } from '../../query/selection';
+import { selectionParameters, zoomed, type Selection } from '../../query/selection';
+import { sidesOf } from '../../query/sides';
+import { useAnswer } from '../../state/answer';
+import { rangeOf } from '../../state/range';
 import { linkTo, type View } from '../../state/url';
 
 /** Where a selection was made. */
@@ -19,13 +23,16 @@ interface Props extends Chosen {
 
 /** A summary of the selected part of a chart, and follow-up actions. */
 export function SelectionMenu({ view, field, selection, spans, failed, noun }: Props) {
-  const times = {
+  const { q, since, start, end } = view;
+  const compared: View = { p: 'changes', q, since, start, end, ...selectionParameters(field, selection) };
+  const zoom = {
+    ...view,
     since: undefined,
-    start: String(Math.floor(selection.from / 1000)),
-    end: String(Math.ceil(selection.to / 1000)),
+    start: compared.selstart,
+    end: compared.selend,
+    q: zoomed(q ?? '', field, selection),
+    limit: undefined,
   };
-  const filter = queryOf(durationConditions(field, selection)) || '{ }';
-  const { tenant, since, start, end } = view;
   return (
     <>
       <span>
@@ -34,31 +41,28 @@ export function SelectionMenu({ view, field, selection, spans, failed, noun }: P
       </span>
       {spans > 0 && (
         <>
-          <a
-            href={linkTo({ ...view, ...times, q: zoomed(view.q ?? '', field, selection), limit: undefined })}
-            title="Search only these"
-          >
+          <a href={linkTo(compared)} title="How do they differ from the rest?">
+            What changed
+          </a>
+          <a href={linkTo(zoom)} title="Search only these">
             Zoom
           </a>
-          <a
-            href={linkTo({
-              tenant,
-              since,
-              start,
-              end,
-              p: 'explore',
-              tab: 'explain',
-              q: view.q,
-              sel: filter,
-              selstart: times.start,
-              selend: times.end,
-            })}
-            title="How do they differ from the others?"
-          >
-            Explain
-          </a>
+          <FirstFinding key={linkTo(compared)} compared={compared} />
         </>
       )}
     </>
   );
+}
+
+/** The selection must rest for this long before the server is asked. */
+const PAUSE_MILLIS = 400;
+
+/** The most important difference; nothing if there is none, or the server does not say. */
+function FirstFinding({ compared }: { compared: View }) {
+  const { value } = useAnswer(async (signal) => {
+    await new Promise((resolve) => setTimeout(resolve, PAUSE_MILLIS));
+    return changesOf(sidesOf(compared, rangeOf(compared))!, signal);
+  }, []);
+  const first = value?.findings[0];
+  return first ? <p class="first">{visible(first.text)}</p> : null;
 }

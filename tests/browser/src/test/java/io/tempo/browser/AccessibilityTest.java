@@ -16,7 +16,7 @@ class AccessibilityTest {
         "?" + ERRORS + ", .found",
         "?p=errors, .examples a",
         "?p=explore, .groups tbody",
-        "?p=explore&tab=explain, .operations",
+        "?p=changes&against=rest, .call-tree",
         "?p=map, .calls",
         "?p=live, .found",
         "?p=status, .state ~ .config pre"

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Assumptions;
 import org.openqa.selenium.By;
+import org.openqa.selenium.Dimension;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
@@ -246,7 +247,23 @@ final class Browser implements AutoCloseable {
         new Actions(driver).sendKeys(keys).perform();
     }
 
-    /** Drops a file on the page. */
+    /** Drags over an element; the coordinates are fractions of its width and height. */
+ void drag(String selector, double left, double top, double right, double bottom) {
+ WebElement area = target(selector, "");
+ Dimension size = area.getSize();
+ new Actions(driver)
+ .moveToElement(area, fromCentre(left, size.width), fromCentre(top, size.height))
+ .clickAndHold()
+ .moveToElement(area, fromCentre(right, size.width), fromCentre(bottom, size.height))
+ .release()
+ .perform();
+ }
+
+ private static int fromCentre(double fraction, int pixels) {
+ return (int) Math.round((fraction - 0.5) * pixels);
+ }
+
+ /** Drops a file on the page. */
     void drop(String name, String content) {
         driver.executeScript(
                 """

@@ -27,19 +27,26 @@ class ExploreTest {
     }
 
     @Test
-    void aSelectionOfWholeOperationsIsComparedWithAllSpans(Browser browser, RunningTempo tempo) {
-        browser.open(tempo.address("/ui/?p=explore"));
-        browser.click(".views a", "Explain");
-        browser.see(".operations", "Charge card");
-        browser.see(".keys", "selected spans");
-        browser.enter("[name=sel]", "resource.service.name = \"stock-db\"");
-        browser.see(".differences", "UPDATE items");
-        browser.click("[aria-label='Without name UPDATE items']", "−");
-        browser.see(".builder .chip", "name != \"UPDATE items\"");
-    }
+    void theResultsOfASearchForErrorsAreComparedWithOtherTraces(Browser browser, RunningTempo tempo) {
+ // The address that the comparison had as a tab of Explore.
+ browser.open(tempo.address("/ui/?p=explore&tab=explain&q=%7B%20status%20=%20error%20%7D"));
+ browser.see(".views [aria-current]", "Selection and rest");
+ browser.see(".sides", "Current 3 traces · 100% failed");
+ browser.see(".sides .keys:last-child", "· 0% failed");
+ browser.see(".call-tree", "POST /v2/charges");
+ }
 
-    @Test
-    void theMapShowsWhoCallsWhom(Browser browser, RunningTempo tempo) {
+ @Test
+ void theChartsFollowTheChosenField(Browser browser, RunningTempo tempo) {
+ browser.open(tempo.address("/ui/?p=explore&order=errors"));
+ browser.click(".groups option", "Operation");
+ browser.see(".groups tbody tr:first-child .wrongs", "3 ·");
+ browser.see(".groups th:has(.service)", "Charge card");
+ browser.see(".chart:nth-child(2) .legend", "payment · Charge card");
+ }
+
+ @Test
+ void theMapShowsWhoCallsWhom(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/?p=map"));
         browser.see(".viewport", "postgresql products");
         browser.see(".calls tbody tr", "bank-gateway");

@@ -130,7 +130,7 @@ class JourneyTest {
         browser.click("[role=tab]", "Flame graph");
         browser.see(".frame", MARKUP);
         browser.click("nav a", "Errors");
-        browser.see(".error-groups .why", MARKUP);
+        browser.see(".error-groups h2", MARKUP);
         assertThat(browser.count("main img, main b b")).isZero();
         browser.click(".brand", "tempo");
         browser.click("#query", "");

@@ -199,7 +199,7 @@ class NumbersTest {
                                     .mapToLong(s -> s.span().getStartTimeUnixNano())
                                     .summaryStatistics();
                     assertThat(browser.see(".error-groups > li:has(.examples a)", title).getText())
-                            .contains(spans.size() + " time")
+                            .containsPattern("\\b" + spans.size() + " (failed|handled)")
                             .containsSubsequence(
                                     "First",
                                     clock(starts.getMin()),
@@ -212,14 +212,7 @@ class NumbersTest {
     }
 
     @Test
-    void explainPutsTheCauseFirst(Browser browser) {
-        browser.open(tempo.address("/ui/?p=explore&tab=explain"));
-        browser.see(".keys", sent.where(Sent::failed).size() + " selected spans");
-        browser.see(".differences table:first-child tbody tr:first-child", "qty=0");
-    }
-
-    @Test
-    void aTraceSumsItsTokens(Browser browser) {
+ void aTraceSumsItsTokens(Browser browser) {
         String tokens = "gen_ai.usage.input_tokens";
         Sent call = sent.where(s -> !s.value(tokens).isEmpty()).getFirst();
         List<Sent> trace = sent.where(s -> s.span().getTraceId().equals(call.span().getTraceId()));

@@ -19,15 +19,15 @@ class SearchTest {
         browser.type(PICTURE, Keys.chord(Keys.CONTROL, "a"));
         browser.see(".selected", "40 traces");
         browser.type(PICTURE, Keys.chord(Keys.SHIFT, Keys.ARROW_DOWN, Keys.ARROW_DOWN));
-        browser.press(Keys.ENTER, Keys.ENTER);
+        browser.press(Keys.ENTER, Keys.TAB, Keys.ENTER);
         browser.see("#query", "{ trace:duration <= ");
         browser.see(".range option:checked", "–");
 
         browser.back();
         browser.see(".summary", "20 traces, the newest of 40");
         browser.type(PICTURE, Keys.chord(Keys.CONTROL, "a"));
-        browser.press(Keys.ENTER, Keys.TAB, Keys.ENTER);
-        browser.see(".selection", "Compare");
+        browser.press(Keys.ENTER, Keys.ENTER);
+ browser.see(".selection", "Compare");
     }
 
     @Test

@@ -31,41 +31,59 @@ export interface Comparison {
 
 const NEGLIGIBLE = 0.02;
 
-/** The result of `compare` by field, largest difference first. */
-export function comparisonOf(series: Series[]): Comparison {
-  const fields = new Map<string, { totals: Record<string, number>; values: Map<string, Share> }>();
+/** How often the values of each field occur among some spans. */
+type Counts = Map<string, { total: number; values: Map<string, { text: string; literal?: string; count: number }> }>;
+
+/** Reads the result of a `compare` that selects all spans. */
+function countsIn(series: Series[]): Counts {
+  const fields: Counts = new Map();
   for (const one of series) {
-    const meta = labelOf(one, '__meta_type') ?? '';
+    const meta = labelOf(one, '__meta_type');
     const label = one.labels?.find(({ key }) => key !== '__meta_type');
-    if (!label) {
-      continue;
+    if (label && (meta === 'selection' || meta === 'selection_total')) {
+      const field = fields.get(label.key) ?? { total: 0, values: new Map() };
+      fields.set(label.key, field);
+      const [text, literal, count] = [textOf(label.value), labelLiteral(label), Number(one.value ?? 0)];
+      if (meta === 'selection') {
+        field.values.set(literal ?? text, { text, literal, count });
+      } else {
+        field.total = count;
+      }
     }
-    const field = fields.get(label.key) ?? { totals: {}, values: new Map<string, Share>() };
-    fields.set(label.key, field);
-    const count = Number(one.value ?? 0);
-    if (meta.endsWith('_total')) {
-      field.totals[meta] = count;
-      continue;
-    }
-    const text = textOf(label.value);
-    const literal = labelLiteral(label);
-    const share = field.values.get(literal ?? text) ?? { text, literal, selected: 0, others: 0 };
-    field.values.set(literal ?? text, share);
-    share[meta === 'selection' ? 'selected' : 'others'] += count;
   }
+  return fields;
+}
+
+/**
+ * Compares the values of two sets of spans by field, largest difference first.
+ *
+ * @param overlap whether the second set contains the first, which is then taken out of it
+ */
+export function comparisonOf(first: Series[], second: Series[], overlap: boolean): Comparison {
+  const [ofFirst, ofSecond] = [countsIn(first), countsIn(second)];
+  const sidesOf = (selected = 0, all = 0) => ({ selected, others: Math.max(0, overlap ? all - selected : all) });
+  const fields = [...new Set([...ofFirst.keys(), ...ofSecond.keys()])].map((key) => {
+    const [a, b] = [ofFirst.get(key), ofSecond.get(key)];
+    const values = [...new Map([...(b?.values ?? []), ...(a?.values ?? [])])].map(([id, { text, literal }]): Share => ({
+      text,
+      literal,
+      ...sidesOf(a?.values.get(id)?.count, b?.values.get(id)?.count),
+    }));
+    return { key, totals: sidesOf(a?.total, b?.total), values };
+  });
   // The span totals come from fields that all spans have.
-  const most = (total: string) => Math.max(0, ...[...fields.values()].map(({ totals }) => totals[total] ?? 0));
-  const [selected, others] = [most('selection_total'), most('baseline_total')];
-  const differences = [...fields].map(([key, { totals, values }]): Difference => {
-    const shares = [...values.values()].map((share) => ({
+  const most = (side: 'selected' | 'others') => Math.max(0, ...fields.map(({ totals }) => totals[side]));
+  const [selected, others] = [most('selected'), most('others')];
+  const differences = fields.map(({ key, totals, values }): Difference => {
+    const shares = values.map((share) => ({
       ...share,
       selected: share.selected / Math.max(1, selected),
       others: share.others / Math.max(1, others),
     }));
-    const listed = (side: 'selected' | 'others') => [...values.values()].reduce((sum, share) => sum + share[side], 0);
+    const listed = (side: 'selected' | 'others') => values.reduce((sum, share) => sum + share[side], 0);
     const missing = {
-      selected: 1 - (totals.selection_total ?? 0) / Math.max(1, selected),
-      others: 1 - (totals.baseline_total ?? 0) / Math.max(1, others),
+      selected: 1 - totals.selected / Math.max(1, selected),
+      others: 1 - totals.others / Math.max(1, others),
     };
     const absent = Math.abs(missing.selected - missing.others);
     return {
@@ -73,8 +91,8 @@ export function comparisonOf(series: Series[]): Comparison {
       distance: (absent + shares.reduce((sum, share) => sum + Math.abs(share.selected - share.others), 0)) / 2,
       evidence: [...shares, missing].reduce((sum, share) => sum + excess(share, selected, others), 0),
       hasMore: {
-        selected: listed('selected') < (totals.selection_total ?? 0),
-        others: listed('others') < (totals.baseline_total ?? 0),
+        selected: listed('selected') < totals.selected,
+        others: listed('others') < totals.others,
       },
       // Values typical of the selected spans come first.
       values: shares.sort((a, b) => b.selected - b.others - (a.selected - a.others)),

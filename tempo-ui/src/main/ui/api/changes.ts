@@ -1,0 +1,87 @@
+import type { Range } from '../state/range';
+import { askJson } from './client';
+import type { Example, Sample } from './errors';
+
+/** The whole traces that a query finds in a range. */
+export interface Side {
+  query: string;
+  range: Range;
+}
+
+/** What to compare. A trace that is on both sides counts only for the current one. */
+export interface Sides {
+  current: Side;
+  baseline: Side;
+}
+
+export interface Finding {
+  /** The service that is most likely at fault. */
+  service: string;
+  operation: string;
+  kind: 'slower' | 'errors' | 'more_calls' | 'fewer_calls' | 'faster' | 'fewer_errors';
+  text: string;
+  /** Ids in the tree. */
+  nodes: number[];
+  /** Selects its spans. */
+  query: string;
+  example: Example | null;
+  baselineExample: Example | null;
+}
+
+/** Means per request. */
+export interface CallFigures {
+  requests: number;
+  calls: number;
+  selfMs: number;
+  errorShare: number;
+}
+
+/** A call in the merged tree of both sides. */
+export interface CallNode {
+  id: number;
+  parent: number | null;
+  depth: number;
+  service: string;
+  operation: string;
+  /** The host that is called, if it sends no spans. */
+  peer: string;
+  /** Null if the side has no such call. */
+  current: CallFigures | null;
+  baseline: CallFigures | null;
+  /** The change of the self time. */
+  deltaMs: number;
+}
+
+export interface SideFigures {
+  sample: Sample;
+  failedShare: number;
+  medianMs: number;
+  p95Ms: number;
+}
+
+/** The response of `/api/changes`. */
+export interface Changes {
+  /** The most important first. */
+  findings: Finding[];
+  omittedFindings: number;
+  current: SideFigures;
+  baseline: SideFigures;
+  /** Depth first. */
+  tree: CallNode[];
+  omittedNodes: number;
+  warnings: string[];
+}
+
+export function changesOf({ current, baseline }: Sides, signal: AbortSignal): Promise<Changes> {
+  return askJson(
+    'api/changes',
+    {
+      q: current.query,
+      ...current.range,
+      baselineQ: baseline.query,
+      baselineStart: baseline.range.start,
+      baselineEnd: baseline.range.end,
+    },
+    signal,
+  );
+}

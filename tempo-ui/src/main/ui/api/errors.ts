@@ -1,0 +1,74 @@
+import type { Range } from '../state/range';
+import { askJson } from './client';
+import { stepOf } from './metrics';
+
+/** How many of the matching traces the server has read. If it took a sample, all counts are estimates. */
+export interface Sample {
+  traces: number;
+  total: number;
+  sampled: boolean;
+}
+
+export interface Example {
+  traceID: string;
+  spanID: string;
+}
+
+/** Errors of one kind that began in one operation. */
+export interface ErrorGroup {
+  id: string;
+  service: string;
+  operation: string;
+  /** The host of a failed call, or empty. */
+  peer: string;
+  exceptionType: string;
+  /** With numbers and ids masked if they vary. */
+  message: string;
+  /** The most frequent ones, as they are. */
+  messages: { text: string; count: number }[];
+  /** Requests with this error; of these, the ones that failed because of it. */
+  requests: number;
+  failed: number;
+  /** Requests in each step. */
+  counts: number[];
+  firstUnixMs: number;
+  lastUnixMs: number;
+  /** Selects its spans. */
+  query: string;
+  roots: { service: string; operation: string; requests: number }[];
+  examples: (Example & { startUnixMs: number })[];
+}
+
+/** The response of `/api/errors`. */
+export interface ErrorGroups {
+  failedRequests: number;
+  handledRequests: number;
+  sample: Sample;
+  omittedGroups: number;
+  warnings: string[];
+  /** Those that fail requests first. */
+  groups: ErrorGroup[];
+}
+
+/** The response of `/api/errors/{id}`: who is hit by the errors of a group. */
+export interface Impact {
+  text: string;
+  warnings: string[];
+  fields: {
+    /** In TraceQL syntax. */
+    key: string;
+    service: string;
+    distinct: number;
+    /** Whether a value is more frequent than among the other requests, beyond chance. */
+    distinctive: boolean;
+    values: { value: string; literal: string; requests: number; share: number; othersShare: number | null }[];
+  }[];
+}
+
+export function errorGroupsOf(query: string, range: Range, signal: AbortSignal): Promise<ErrorGroups> {
+  return askJson('api/errors', { q: query, ...range, step: stepOf(range) }, signal);
+}
+
+export function impactOf(id: string, query: string, range: Range, signal: AbortSignal): Promise<Impact> {
+  return askJson(`api/errors/${encodeURIComponent(id)}`, { q: query, ...range }, signal);
+}

@@ -1,0 +1,76 @@
+import type { Sides } from '../api/changes';
+import { SERVICE, VERSION } from '../api/releases';
+import { latestOf, type Range } from '../state/range';
+import type { View } from '../state/url';
+import { conditionsOf, conditionText, FAILED, FAILED_REQUESTS, narrowed, queryOf, wantsTraces } from './conditions';
+import { inTracesOf, selecting } from './spanFilters';
+import { wordsOf } from './tokens';
+
+/** What the traces are compared with: the time before, the rest of the range, or another version. */
+export type Against = 'before' | 'rest' | 'version';
+
+export function againstOf({ against, q = '', tab }: View): Against {
+  if (against === 'before' || against === 'rest' || against === 'version') {
+    return against;
+  }
+  return tab === 'explain' || asksForErrors(q) ? 'rest' : 'before';
+}
+
+/** The part of a view's range that is selected: `selstart` to `selend`. */
+export function selectedRange({ selstart, selend }: View): Range | undefined {
+  const [start, end] = [Math.floor(Number(selstart)), Math.ceil(Number(selend))];
+  return start > 0 && end > start ? { start, end } : undefined;
+}
+
+/** The filter that selects among the spans of the query; by default, those that failed. */
+export function selectionFilter({ q = '', sel }: View): string {
+  return sel || (asksForErrors(q) ? '{ }' : wantsTraces(selecting(q)) ? FAILED_REQUESTS : queryOf([FAILED]));
+}
+
+/** The two sides that a view names; undefined if it compares versions and has none yet. */
+export function sidesOf(view: View, range: Range): Sides | undefined {
+  const query = selecting(view.q ?? '');
+  const part = selectedRange(view);
+  switch (againstOf(view)) {
+    case 'before': {
+      const now = part && part.start > range.start ? part : latestOf(range);
+      return { current: { query, range: now }, baseline: { query, range: { start: range.start, end: now.start } } };
+    }
+    case 'rest': {
+      const filter = selectionFilter(view);
+      const conditions = conditionsOf(filter);
+      const selected = !conditions
+        ? `${query} | ${filter}`
+        : conditions.length > 0
+          ? narrowed(query, ...conditions)
+          : query;
+      // If nothing is selected within the query, the others are outside of it.
+      const others = selected === query && !part && !asksForErrors(query) ? '{ }' : withoutErrors(query);
+      return { current: { query: selected, range: part ?? range }, baseline: { query: others, range } };
+    }
+    case 'version': {
+      const { service, version, previous } = view;
+      const side = (name: string) => ({
+        query: inTracesOf(query, `${SERVICE} = ${JSON.stringify(service)} && ${VERSION} = ${JSON.stringify(name)}`),
+        range,
+      });
+      return service && version && previous ? { current: side(version), baseline: side(previous) } : undefined;
+    }
+  }
+}
+
+function asksForErrors(query: string): boolean {
+  const tokens = wordsOf(query).map(({ text }) => text);
+  return tokens.some(
+    (text, i) =>
+      /^event\.exception\.|^(span:)?statusMessage$/.test(text) || (text === 'error' && tokens[i - 1] === '='),
+  );
+}
+
+/** Errors are compared with requests that have none, so the conditions that ask for them go. */
+function withoutErrors(query: string): string {
+  const others = (conditionsOf(query) ?? []).filter(
+    (one) => !asksForErrors(conditionText(one)) && !/status_code$|\.error\b/.test(one.field),
+  );
+  return asksForErrors(query) ? queryOf(others) || '{ }' : query;
+}

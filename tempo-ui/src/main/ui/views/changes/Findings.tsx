@@ -1,0 +1,71 @@
+import { useState } from 'preact/hooks';
+
+import type { Changes, Finding, Side } from '../../api/changes';
+import { visible } from '../../api/values';
+import { linkTo } from '../../state/url';
+
+const AT_FIRST = 5;
+const KINDS: Record<Finding['kind'], string> = {
+  errors: 'More errors',
+  slower: 'Slower',
+  more_calls: 'More calls',
+  fewer_calls: 'Fewer calls',
+  faster: 'Faster',
+  fewer_errors: 'Fewer errors',
+};
+
+export function isWorse({ kind }: Finding): boolean {
+  return kind === 'errors' || kind === 'slower' || kind === 'more_calls';
+}
+
+/** The differences in words, each with the way to its traces. */
+export function Findings({
+  changes: { findings, omittedFindings },
+  current: { range },
+}: {
+  changes: Changes;
+  current: Side;
+}) {
+  const [all, setAll] = useState(false);
+  const times = { start: String(range.start), end: String(range.end) };
+  if (findings.length === 0) {
+    return <p class="unchanged">No operation got slower, fails more or is called more or less often, beyond chance.</p>;
+  }
+  return (
+    <>
+      <ol class="findings">
+        {findings.slice(0, all ? undefined : AT_FIRST).map((finding) => {
+          const { kind, text, query, example, baselineExample } = finding;
+          return (
+            <li class={isWorse(finding) ? 'worse' : 'better'}>
+              <span class="kind">{KINDS[kind]}</span>
+              <b>{visible(text)}</b>
+              <span class="links">
+                {example && (
+                  <a href={linkTo({ ...times, q: query, p: 'trace', id: example.traceID, span: example.spanID })}>
+                    Example
+                  </a>
+                )}
+                {example && baselineExample && (
+                  <a
+                    href={linkTo({ p: 'compare', a: baselineExample.traceID, b: example.traceID })}
+                    title="A typical trace of each side"
+                  >
+                    Compare
+                  </a>
+                )}
+                <a href={linkTo({ ...times, q: query })}>Traces</a>
+              </span>
+            </li>
+          );
+        })}
+      </ol>
+      {all && omittedFindings > 0 && (
+        <p class="hint">{`and ${omittedFindings.toLocaleString('en')} less important ones`}</p>
+      )}
+      {findings.length > AT_FIRST && !all && (
+        <button type="button" onClick={() => setAll(true)}>{`Show ${findings.length - AT_FIRST} more`}</button>
+      )}
+    </>
+  );
+}

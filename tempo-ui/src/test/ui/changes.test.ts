@@ -1,0 +1,103 @@
+import type { Series } from '../../main/ui/api/metrics';
+import { sidesOf } from '../../main/ui/query/sides';
+import type { View } from '../../main/ui/state/url';
+import { ranked } from '../../main/ui/views/changes/attributes';
+import { comparisonOf } from '../../main/ui/views/changes/differences';
+import { equal, test } from './testing';
+
+function sides(view: View): string[] {
+  const { current, baseline } = sidesOf(view, { start: 1000, end: 5000 })!;
+  return [current, baseline].map(({ query, range }) => `${query} ${range.start}-${range.end}`);
+}
+
+test('now is the last quarter of the range, or the selected time', () => {
+  equal(sides({ q: '{ name = "a" } | rate()' }), ['{ name = "a" } 4000-5000', '{ name = "a" } 1000-4000']);
+  equal(sides({ against: 'before', selstart: '2000', selend: '2500' }), ['{ } 2000-2500', '{ } 1000-2000']);
+});
+
+test('a selection is compared with the rest of the query', () => {
+  equal(sides({ against: 'rest' }), ['{ status = error && nestedSetParent < 0 } 1000-5000', '{ } 1000-5000']);
+  equal(sides({ against: 'rest', q: '{ name = "a" }', sel: '{ duration > 1s }', selstart: '2000', selend: '2500' }), [
+    '{ name = "a" && duration > 1s } 2000-2500',
+    '{ name = "a" } 1000-5000',
+  ]);
+});
+
+test('the results of a search for errors are compared with traces outside of it', () => {
+  equal(sides({ q: '{ status = error }' }), ['{ status = error } 1000-5000', '{ } 1000-5000']);
+  equal(sides({ q: '{ name = "a" && status = error && span.http.status_code = 503 }' })[1], '{ name = "a" } 1000-5000');
+  equal(sides({ q: '{ status = error } !<< { status = error }' })[1], '{ } 1000-5000');
+});
+
+/** The result of `compare`, from counts by field and value. */
+function counted(fields: Record<string, Record<string, number>>): Series[] {
+  const one = (type: string, key: string, text: string, value: number): Series => ({
+    labels: [
+      { key: '__meta_type', value: { stringValue: type } },
+      { key, value: { stringValue: text } },
+    ],
+    value,
+  });
+  return Object.entries(fields).flatMap(([key, values]) => [
+    one(
+      'selection_total',
+      key,
+      'nil',
+      Object.values(values).reduce((sum, count) => sum + count),
+    ),
+    ...Object.entries(values).map(([text, count]) => one('selection', key, text, count)),
+  ]);
+}
+
+test('fields are ranked by how far their shares differ, without the selection in the baseline', () => {
+  const selection = counted({ name: { GET: 5, POST: 5 }, 'span.with blank': { x: 5 }, kind: { server: 10 } });
+  const all = counted({ name: { GET: 55, POST: 55 }, 'span.with blank': { x: 5 }, kind: { server: 10, client: 100 } });
+  const { selected, others, differences } = comparisonOf(selection, all, true);
+  equal([selected, others], [10, 100]);
+  equal(
+    differences.map(({ field, distance, values }) => [field, distance, values[0]]),
+    [
+      ['kind', 1, { text: 'server', literal: 'server', selected: 1, others: 0 }],
+      ['span."with blank"', 0.5, { text: 'x', literal: '"x"', selected: 0.5, others: 0 }],
+    ],
+  );
+});
+
+const operation = { service: 'cart', name: 'GET /cart', conditions: [] };
+
+test('the version leads its card; outcomes, threads and chance come last', () => {
+  const ids = (first: number) => Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`id-${first + i}`, 1]));
+  const side = (n: number, tenants: Record<string, number>) =>
+    counted({
+      'span.request.id': ids(100 * n),
+      'span.thread.id': { [n]: 40 },
+      'span:childCount': { [n]: 40 },
+      'resource.container.id': { [`c${n}`]: 40 },
+      'resource.k8s.pod.name': { [`cart-${n}`]: 40 },
+      'resource.service.version': { [`1.${n}`]: 40 },
+      'span.tenant': tenants,
+    });
+  const found = ranked(
+    [{ operation, ...comparisonOf(side(1, { a: 30, b: 10 }), side(0, { a: 5, b: 35 }), false) }],
+    [],
+  );
+  equal(
+    found.map(({ field, isTelling }) => [field, isTelling]),
+    [
+      ['resource.service.version', true],
+      ['span.tenant', true],
+      ['span:childCount', false],
+      ['span.thread.id', false],
+      ['span.request.id', false],
+    ],
+  );
+  equal(
+    found[0]!.duplicates.map(({ field }) => field),
+    ['resource.k8s.pod.name', 'resource.container.id'],
+  );
+});
+
+test('an operation without other spans is not compared', () => {
+  const spans = counted({ 'span.tenant': { a: 30 } });
+  equal(ranked([{ operation, ...comparisonOf(spans, spans, true) }], []), []);
+});
