@@ -248,22 +248,22 @@ final class Browser implements AutoCloseable {
     }
 
     /** Drags over an element; the coordinates are fractions of its width and height. */
- void drag(String selector, double left, double top, double right, double bottom) {
- WebElement area = target(selector, "");
- Dimension size = area.getSize();
- new Actions(driver)
- .moveToElement(area, fromCentre(left, size.width), fromCentre(top, size.height))
- .clickAndHold()
- .moveToElement(area, fromCentre(right, size.width), fromCentre(bottom, size.height))
- .release()
- .perform();
- }
+    void drag(String selector, double left, double top, double right, double bottom) {
+        WebElement area = target(selector, "");
+        Dimension size = area.getSize();
+        new Actions(driver)
+                .moveToElement(area, fromCentre(left, size.width), fromCentre(top, size.height))
+                .clickAndHold()
+                .moveToElement(area, fromCentre(right, size.width), fromCentre(bottom, size.height))
+                .release()
+                .perform();
+    }
 
- private static int fromCentre(double fraction, int pixels) {
- return (int) Math.round((fraction - 0.5) * pixels);
- }
+    private static int fromCentre(double fraction, int pixels) {
+        return (int) Math.round((fraction - 0.5) * pixels);
+    }
 
- /** Drops a file on the page. */
+    /** Drops a file on the page. */
     void drop(String name, String content) {
         driver.executeScript(
                 """

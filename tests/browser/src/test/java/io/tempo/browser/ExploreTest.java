@@ -27,26 +27,27 @@ class ExploreTest {
     }
 
     @Test
-    void theResultsOfASearchForErrorsAreComparedWithOtherTraces(Browser browser, RunningTempo tempo) {
- // The address that the comparison had as a tab of Explore.
- browser.open(tempo.address("/ui/?p=explore&tab=explain&q=%7B%20status%20=%20error%20%7D"));
- browser.see(".views [aria-current]", "Selection and rest");
- browser.see(".sides", "Current 3 traces · 100% failed");
- browser.see(".sides .keys:last-child", "· 0% failed");
- browser.see(".call-tree", "POST /v2/charges");
- }
+    void theResultsOfASearchForErrorsAreComparedWithOtherTraces(
+            Browser browser, RunningTempo tempo) {
+        // The address that the comparison had as a tab of Explore.
+        browser.open(tempo.address("/ui/?p=explore&tab=explain&q=%7B%20status%20=%20error%20%7D"));
+        browser.see(".views [aria-current]", "Selection and rest");
+        browser.see(".sides", "Current 3 traces · 100% failed");
+        browser.see(".sides .keys:last-child", "· 0% failed");
+        browser.see(".call-tree", "POST /v2/charges");
+    }
 
- @Test
- void theChartsFollowTheChosenField(Browser browser, RunningTempo tempo) {
- browser.open(tempo.address("/ui/?p=explore&order=errors"));
- browser.click(".groups option", "Operation");
- browser.see(".groups tbody tr:first-child .wrongs", "3 ·");
- browser.see(".groups th:has(.service)", "Charge card");
- browser.see(".chart:nth-child(2) .legend", "payment · Charge card");
- }
+    @Test
+    void theChartsFollowTheChosenField(Browser browser, RunningTempo tempo) {
+        browser.open(tempo.address("/ui/?p=explore&order=errors"));
+        browser.click(".groups option", "Operation");
+        browser.see(".groups tbody tr:first-child .wrongs", "3 ·");
+        browser.see(".groups th:has(.service)", "Charge card");
+        browser.see(".chart:nth-child(2) .legend", "payment · Charge card");
+    }
 
- @Test
- void theMapShowsWhoCallsWhom(Browser browser, RunningTempo tempo) {
+    @Test
+    void theMapShowsWhoCallsWhom(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/?p=map"));
         browser.see(".viewport", "postgresql products");
         browser.see(".calls tbody tr", "bank-gateway");

@@ -212,7 +212,7 @@ class NumbersTest {
     }
 
     @Test
- void aTraceSumsItsTokens(Browser browser) {
+    void aTraceSumsItsTokens(Browser browser) {
         String tokens = "gen_ai.usage.input_tokens";
         Sent call = sent.where(s -> !s.value(tokens).isEmpty()).getFirst();
         List<Sent> trace = sent.where(s -> s.span().getTraceId().equals(call.span().getTraceId()));

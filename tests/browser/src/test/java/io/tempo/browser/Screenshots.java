@@ -36,12 +36,12 @@ class Screenshots {
             save(browser, "search.png");
             browser.click("nav a", "Errors");
             browser.click(".error-groups > li:nth-child(2) button", "Who is hit");
- browser.see(".impact table", "globex");
- save(browser, "errors.png");
- browser.click("nav a", "Changes");
- browser.see(".differences", "2.5.0");
- browser.see(".heat", "");
- save(browser, "changes.png");
+            browser.see(".impact table", "globex");
+            save(browser, "errors.png");
+            browser.click("nav a", "Changes");
+            browser.see(".differences", "2.5.0");
+            browser.see(".heat", "");
+            save(browser, "changes.png");
             browser.click("nav a", "Map");
             browser.see(".viewport", "catalog");
             save(browser, "map.png");

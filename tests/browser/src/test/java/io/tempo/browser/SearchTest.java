@@ -27,7 +27,7 @@ class SearchTest {
         browser.see(".summary", "20 traces, the newest of 40");
         browser.type(PICTURE, Keys.chord(Keys.CONTROL, "a"));
         browser.press(Keys.ENTER, Keys.ENTER);
- browser.see(".selection", "Compare");
+        browser.see(".selection", "Compare");
     }
 
     @Test

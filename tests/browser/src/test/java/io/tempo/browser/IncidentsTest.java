@@ -1,0 +1,132 @@
+package io.tempo.browser;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.app.demo.DemoShop;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * Solves each incident of the demo by the clicks that {@code docs/symptom-to-cause.md} describes.
+ */
+@ExtendWith(ShopInBrowser.class)
+class IncidentsTest {
+
+    private static final String FIRST_FINDING = ".findings li:first-child";
+    private static final String FIRST_CARD = ".differences table:first-child";
+
+    @TempDir static Path data;
+
+    private static RunningTempo tempo;
+
+    /** The pages get fixed times, so that it does not matter how long the tests take. */
+    private static String lastHour;
+
+    @BeforeAll
+    static void send() throws Exception {
+        tempo = new RunningTempo(data);
+        Instant now = Instant.now();
+        DemoShop shop = new DemoShop(3, now);
+        for (int minutes = 35; minutes > 0; minutes -= 5) {
+            Instant from = now.minus(Duration.ofMinutes(minutes));
+            tempo.send(shop.traffic(from, from.plus(Duration.ofMinutes(5))));
+        }
+        long end = now.getEpochSecond();
+        lastHour = tempo.address("/ui/?start=" + (end - 3600) + "&end=" + end);
+    }
+
+    @AfterAll
+    static void stop() {
+        if (tempo != null) {
+            tempo.close();
+        }
+    }
+
+    @Test
+    void aDragOverTheRedBandNamesTheBank(Browser browser) {
+        browser.open(lastHour);
+        browser.see(".heat", "");
+        // From 25 to 17 minutes ago, in the upper rows.
+        browser.drag(".durations svg", 0.61, 0.09, 0.71, 0.33);
+        browser.see(".selected .first", "bank.example");
+        browser.click(".selected a", "What changed");
+        browser.see(FIRST_FINDING, "payment POST");
+        browser.see(".call-tree .worse", "bank.example");
+        browser.click(FIRST_FINDING + " a", "Example");
+        browser.see("main > .cause", "The bank did not answer");
+    }
+
+    @Test
+    void errorsNameTheTenantThatViolatesAConstraint(Browser browser) {
+        browser.open(lastHour);
+        browser.click("nav a", "Errors");
+        browser.see(".error-groups > li:first-child", "The bank did not answer");
+        browser.see(".error-groups > li:nth-child(2)", "order_lines_qty_positive");
+        browser.click(".error-groups > li:nth-child(2) button", "Who is hit");
+        browser.see(".impact .verdict", "all POST /checkout");
+        browser.see(".impact .verdict", "globex 100%");
+
+        browser.checkAccessibility();
+        browser.click(".impact a", "globex");
+        browser.see(".found .cause", "INSERT order_lines");
+        browser.back();
+        browser.click(".impact a", "What else differs");
+        browser.see(FIRST_FINDING, "orders INSERT order_lines");
+        browser.see(".differences tbody tr:first-child", "qty=0");
+    }
+
+    @Test
+    void handledErrorsDoNotLookLikeFailures(Browser browser) {
+        browser.open(lastHour);
+        browser.click("nav a", "Errors");
+        browser.click(".error-groups > .handled h2 a", "HTTP 404 from coupons.example");
+        browser.click(".found .badge.handled", "1 handled error");
+        browser.see("main > .cause.handled", "HTTP 404 from coupons.example");
+        assertThat(browser.count(".badge:not(.handled)")).isZero();
+    }
+
+    @Test
+    void changesNameTheReleaseThatRepeatsAQuery(Browser browser) {
+        browser.open(lastHour);
+        browser.click("nav a", "Explore");
+        browser.see(".release text", "cart 2.5.0");
+        browser.click(".groups thead button", "Change");
+        browser.see(".groups tbody tr:first-child", "cart");
+        browser.click(".groups tbody tr:first-child .worse", "→");
+        browser.see(FIRST_FINDING, "cart SELECT prices: 1 →");
+        browser.see(FIRST_CARD + " caption b", "service.version");
+        browser.see(FIRST_CARD + " tbody tr:first-child", "2.5.0");
+
+        browser.click(".views a", "Two versions");
+        browser.see(".selection option:checked", "2.4.4");
+        browser.see(FIRST_FINDING, "cart SELECT prices: 1 →");
+        browser.click(FIRST_FINDING + " a", "Example");
+        browser.see(".repeats", "SELECT prices");
+    }
+
+    @Test
+    void theSlowestProductPagesAreThoseOfOneProduct(Browser browser) {
+        browser.open(lastHour);
+        browser.enter("#query", "http.route=/products/{id}");
+        browser.see(".builder .chip", "http.route");
+        browser.click("nav a", "Changes");
+        browser.click(".views a", "Selection and rest");
+        browser.click(".selection button", "Slowest 5%");
+        browser.see(FIRST_FINDING, "inventory SELECT stock_movements");
+        browser.see(FIRST_CARD + " tbody tr:first-child", "/7");
+        browser.size(320, 640);
+        try {
+            browser.checkWidth("main");
+        } finally {
+            browser.size(1440, 900);
+        }
+    }
+}
