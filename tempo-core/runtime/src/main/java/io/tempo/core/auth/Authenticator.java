@@ -30,7 +30,7 @@ public final class Authenticator implements AutoCloseable {
                 config.tokensFile().isEmpty()
                         ? Optional.empty()
                         : Optional.of(new TokensFile(config.tokensFile(), multitenancy));
-        this.jwts = config.oidc().map(oidc -> new JwtVerifier(oidc, multitenancy, clock));
+        this.jwts = config.oidc().map(oidc -> new JwtVerifier(oidc, multitenancy, clock, metrics));
         this.reloader =
                 new PeriodicTask(
                         "tokens-reload",
@@ -44,7 +44,7 @@ public final class Authenticator implements AutoCloseable {
      * own arrives.
      *
      * @throws ConfigException if the file cannot be read or has a mistake
-     * @throws IllegalArgumentException naming the key of a malformed address
+     * @throws IllegalArgumentException naming the key of {@code auth.oidc} that cannot be used
      */
     public static Authenticator start(
             AuthConfig config, boolean multitenancy, Clock clock, MeterRegistry metrics) {
@@ -90,5 +90,6 @@ public final class Authenticator implements AutoCloseable {
     @Override
     public void close() {
         reloader.close();
+        jwts.ifPresent(JwtVerifier::close);
     }
 }

@@ -6,7 +6,6 @@ import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.KeySourceException;
-import com.nimbusds.jose.jwk.source.JWKSourceBuilder;
 import com.nimbusds.jose.proc.BadJOSEException;
 import com.nimbusds.jose.proc.DefaultJOSEObjectTypeVerifier;
 import com.nimbusds.jose.proc.JWSVerificationKeySelector;
@@ -17,38 +16,23 @@ import com.nimbusds.jwt.proc.BadJWTException;
 import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
 import com.nimbusds.jwt.proc.DefaultJWTProcessor;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.AuthConfig;
-import io.tempo.core.model.TenantId;
 
 import java.text.ParseException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Verifies JSON Web Tokens (RFC 7519) of one issuer. A signature costs far more than the rest of a
  * request's checks, so accepted tokens are cached for a minute. Thread-safe.
  */
-final class JwtVerifier {
+final class JwtVerifier implements AutoCloseable {
 
-    /** Bounds the time until a key that the issuer has withdrawn is noticed. */
-    private static final Duration KEYS_LIFETIME = Duration.ofMinutes(5);
-
-    /** Known keys are used for this long while the issuer is unreachable. */
-    private static final Duration OUTAGE = Duration.ofHours(6);
-
-    /** A token with an unknown key triggers a download, but only twice in this time. */
-    private static final Duration DOWNLOAD_INTERVAL = Duration.ofSeconds(1);
-
-    private static final Duration DOWNLOAD_WAIT = Duration.ofSeconds(25);
     private static final Duration CACHE_LIFETIME = Duration.ofMinutes(1);
 
     /** Characters of all cached tokens, which are larger than their identities. */
@@ -60,7 +44,7 @@ final class JwtVerifier {
     private record Accepted(Identity identity, Instant expires, int length) {}
 
     private final AuthConfig.Oidc config;
-    private final boolean multitenancy;
+    private final ClaimRules rules;
     private final Clock clock;
     private final IssuerKeys keys;
     private final DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
@@ -71,23 +55,15 @@ final class JwtVerifier {
                     .expireAfterWrite(CACHE_LIFETIME)
                     .build();
 
-    JwtVerifier(AuthConfig.Oidc config, boolean multitenancy, Clock clock) {
+    JwtVerifier(AuthConfig.Oidc config, boolean multitenancy, Clock clock, MeterRegistry metrics) {
         this.config = config;
-        this.multitenancy = multitenancy;
+        this.rules = new ClaimRules(config, multitenancy);
         this.clock = clock;
-        this.keys = new IssuerKeys(config);
+        this.keys = new IssuerKeys(config, clock, metrics);
         // No HMAC: its key would be the issuer's public one.
         Set<JWSAlgorithm> algorithms = new HashSet<>(JWSAlgorithm.Family.RSA);
         algorithms.addAll(JWSAlgorithm.Family.EC);
-        processor.setJWSKeySelector(
-                new JWSVerificationKeySelector<>(
-                        algorithms,
-                        JWKSourceBuilder.create(keys)
-                                .cache(KEYS_LIFETIME.toMillis(), DOWNLOAD_WAIT.toMillis())
-                                .refreshAheadCache(false)
-                                .rateLimited(DOWNLOAD_INTERVAL.toMillis())
-                                .outageTolerant(OUTAGE.toMillis())
-                                .build()));
+        processor.setJWSKeySelector(new JWSVerificationKeySelector<>(algorithms, keys));
         processor.setJWSTypeVerifier(
                 new DefaultJOSEObjectTypeVerifier<>(
                         JOSEObjectType.JWT,
@@ -119,7 +95,7 @@ final class JwtVerifier {
                 () -> {
                     try {
                         JWTClaimsSet claims = claims(token);
-                        Identity identity = identity(claims);
+                        Identity identity = rules.identity(claims.getClaims());
                         Instant expires = claims.getExpirationTime().toInstant();
                         accepted.put(sha256, new Accepted(identity, expires, token.length()));
                         result.complete(identity);
@@ -137,12 +113,8 @@ final class JwtVerifier {
             // Claims are checked after the signature, so the reason goes to a holder of the token.
             throw new AuthenticationException(INVALID + ": " + e.getMessage());
         } catch (KeySourceException e) {
-            if (keys.isFailing()) {
-                throw new AuthenticationException(
-                        "cannot verify the token: the issuer's keys are unavailable", true);
-            }
-            // The rate limit: the keys were downloaded just now, and this one was not among them.
-            throw new AuthenticationException(INVALID + ": not signed by a key of the issuer");
+            throw new AuthenticationException(
+                    "cannot verify the token: the issuer's keys are unavailable", true);
         } catch (BadJOSEException | JOSEException e) {
             throw new AuthenticationException(INVALID + ": not signed by a key of the issuer");
         }
@@ -161,55 +133,8 @@ final class JwtVerifier {
         }
     }
 
-    private Identity identity(JWTClaimsSet verified) {
-        Map<String, Object> claims = verified.getClaims();
-        Optional<Object> named = claim(claims, config.tenantsClaim());
-        Set<TenantId> tenants =
-                named.isEmpty() && !multitenancy
-                        ? Set.of(TenantId.SINGLE_TENANT)
-                        : words(named).flatMap(JwtVerifier::tenant).collect(Collectors.toSet());
-        Set<Role> roles =
-                words(claim(claims, config.rolesClaim()))
-                        .flatMap(word -> Role.named(word).stream())
-                        .collect(Collectors.toSet());
-        String name =
-                Stream.of("preferred_username", "email", "sub")
-                        .map(claims::get)
-                        .filter(String.class::isInstance)
-                        .map(text -> text.toString().replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]", "?"))
-                        .findFirst()
-                        .orElse("unnamed");
-        return new Identity(name, tenants, roles);
-    }
-
-    /** A claim by its whole name, which may be a URL with dots, or else by a path of names. */
-    private static Optional<Object> claim(Map<?, ?> claims, String name) {
-        Object value = claims.get(name);
-        int dot = name.indexOf('.');
-        if (value == null
-                && dot > 0
-                && claims.get(name.substring(0, dot)) instanceof Map<?, ?> inner) {
-            return claim(inner, name.substring(dot + 1));
-        }
-        return Optional.ofNullable(value);
-    }
-
-    /** The strings of an array, or the parts of a string between spaces and commas. */
-    private static Stream<String> words(Optional<Object> claim) {
-        return switch (claim.orElse("")) {
-            case List<?> list ->
-                    list.stream().filter(String.class::isInstance).map(Object::toString);
-            case String text -> Stream.of(text.split("[ ,]+"));
-            default -> Stream.empty();
-        };
-    }
-
-    /** Claims such as {@code groups} also have values that cannot be tenant ids. */
-    private static Stream<TenantId> tenant(String word) {
-        try {
-            return Stream.of(new TenantId(word));
-        } catch (IllegalArgumentException e) {
-            return Stream.empty();
-        }
+    @Override
+    public void close() {
+        keys.close();
     }
 }

@@ -3,6 +3,7 @@ package io.tempo.core.config;
 import io.tempo.core.config.schema.Secret;
 import io.tempo.core.config.schema.Section;
 
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -27,6 +28,7 @@ public record AuthConfig(
      * @param issuer the value that claim {@code iss} must have
      * @param audience a value that claim {@code aud} must have
      * @param jwksUrl address of the issuer's keys; "" to find it by OpenID Connect Discovery
+     * @param caFile authorities that sign the issuer's certificate; "" for those that Java trusts
      * @param tenantsClaim name of a claim, or a path of names joined by dots
      * @param rolesClaim likewise
      */
@@ -34,16 +36,30 @@ public record AuthConfig(
             String issuer,
             String audience,
             String jwksUrl,
+            String caFile,
             String tenantsClaim,
-            String rolesClaim) {
+            String rolesClaim,
+            List<ClaimMapping> mappings) {
 
         static Oidc of(Section s) {
             return new Oidc(
                     s.text("issuer"),
                     s.text("audience"),
                     s.text("jwks_url"),
+ s.text("ca_file"),
                     s.text("tenants_claim"),
-                    s.text("roles_claim"));
+                    s.text("roles_claim"),
+ s.list("mappings", ClaimMapping::of));
+        }
+    }
+
+    /** An item of {@code auth.oidc.mappings}: what a token gets whose claim has one of the values. */
+    public record ClaimMapping(
+            String claim, List<String> values, List<String> tenants, List<String> roles) {
+
+        static ClaimMapping of(Section s) {
+            return new ClaimMapping(
+                    s.text("claim"), s.texts("values"), s.texts("tenants"), s.texts("roles"));
         }
     }
 

@@ -5,11 +5,13 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.net.Authenticator;
+import java.net.HttpURLConnection;
 import java.net.PasswordAuthentication;
 import java.net.Proxy;
 import java.net.ProxySelector;
 import java.net.SocketAddress;
 import java.net.URI;
+import java.net.URL;
 import java.net.http.HttpClient;
 import java.util.List;
 import java.util.Map;
@@ -116,6 +118,14 @@ public final class HttpProxies extends ProxySelector {
         return withLogin().isEmpty() ? client : client.authenticator(new Logins());
     }
 
+    /** A connection through these proxies, which has not connected yet. */
+    public HttpURLConnection open(URL url) throws IOException {
+        Proxy proxy = select(URI.create(url.toString())).getFirst();
+        HttpURLConnection connection = (HttpURLConnection) url.openConnection(proxy);
+        connection.setAuthenticator(new Logins());
+        return connection;
+    }
+
     private final class Logins extends Authenticator {
 
         @Override
@@ -124,6 +134,7 @@ public final class HttpProxies extends ProxySelector {
                 return null;
             }
             return ("https".equalsIgnoreCase(getRequestingURL().getProtocol()) ? secure : plain)
+                    .filter(proxy -> !proxy.user().isEmpty())
                     .map(p -> new PasswordAuthentication(p.user(), p.password().toCharArray()))
                     .orElse(null);
         }

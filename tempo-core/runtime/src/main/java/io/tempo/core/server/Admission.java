@@ -24,7 +24,11 @@ public final class Admission {
     private static final String HEADER = "x-scope-orgid";
 
     private final Access access;
+    private final Optional<Identity> token;
+
+    /** The token's grants with the role that the route needs. */
     private final Optional<Identity> identity;
+
     private final boolean multitenancy;
 
     /** The values of the header, without empty ones. */
@@ -36,7 +40,8 @@ public final class Admission {
             boolean multitenancy,
             RequestHeaders headers) {
         this.access = access;
-        this.identity = identity;
+        this.token = identity;
+        this.identity = identity.map(all -> all.in(role(access)));
         this.multitenancy = multitenancy;
         this.named =
                 multitenancy
@@ -61,26 +66,21 @@ public final class Admission {
         if (identity.isEmpty()) {
             return;
         }
-        Role role =
-                switch (access) {
-                    case WRITE -> Role.WRITE;
-                    case READ, MCP, METRICS -> Role.READ;
-                    case ADMIN, OPERATOR -> Role.ADMIN;
-                    case OPEN, INTERNAL -> throw new IllegalStateException(access + " has no role");
-                };
-        if (!identity.get().roles().contains(role)) {
-            throw Gate.denied("token " + caller() + " does not have the role " + role);
+        if (identity.get().grants().isEmpty()) {
+            throw denied("token " + caller() + " does not have the role " + role(access));
         }
         if (access == Access.OPERATOR || access == Access.METRICS) {
             if (!identity.get().hasAllTenants()) {
-                throw Gate.denied(
+                throw denied(
                         "this page is about the whole process, and token %s is not valid for all tenants ('*')"
                                 .formatted(caller()));
             }
         } else if (!multitenancy && !identity.get().has(TenantId.SINGLE_TENANT)) {
-            throw Gate.denied(
+            throw denied(
                     "token %s is not valid for tenant %s, which has all data unless multitenancy_enabled is set"
                             .formatted(caller(), TenantId.SINGLE_TENANT));
+        } else if (identity.get().tenants().isEmpty()) {
+            throw denied("token " + caller() + " is not valid for any tenant");
         }
         for (String names : named) {
             try {
@@ -93,7 +93,23 @@ public final class Admission {
         }
     }
 
-    /** The holder of the request's token; empty if the route needs none. */
+    private static Role role(Access access) {
+        return switch (access) {
+            case WRITE -> Role.WRITE;
+            case READ, MCP, METRICS -> Role.READ;
+            case ADMIN, OPERATOR -> Role.ADMIN;
+            case OPEN, INTERNAL -> throw new IllegalStateException(access + " has no role");
+        };
+    }
+
+    private RequestException denied(String reason) {
+        return Gate.denied(reason + ": " + token.orElseThrow().describe());
+    }
+
+    /**
+     * The holder of the request's token, with the tenants for which it has the route's role; empty
+     * if the route needs no token.
+     */
     public Optional<Identity> identity() {
         return identity;
     }
@@ -158,7 +174,7 @@ public final class Admission {
         }
         for (TenantId tenant : tenants) {
             if (identity.isPresent() && !identity.get().has(tenant)) {
-                throw Gate.denied("token " + caller() + " is not valid for tenant " + tenant);
+                throw denied("token " + caller() + " is not valid for tenant " + tenant);
             }
         }
         return tenants;

@@ -18,6 +18,7 @@ import io.tempo.core.auth.AuthenticationException;
 import io.tempo.core.auth.Authenticator;
 import io.tempo.core.auth.Identity;
 import io.tempo.core.auth.InternalToken;
+import io.tempo.core.tasks.Warnings;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +56,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
             InternalToken internalToken,
             boolean protectMetrics) {}
 
+    private final Warnings warnings = new Warnings(Gate.class);
     private final Rules rules;
     private final RequestOrigins origins;
     private final MeterRegistry metrics;
@@ -228,6 +230,8 @@ public final class Gate implements DecoratingHttpServiceFunction {
         try {
             admission.authorize();
         } catch (RequestException e) {
+            // Collectors and proxies do not always show the answer to anyone.
+            warnings.warn(admission.caller(), "refused a request: {}", e.getMessage());
             return refuse(request, "permission", e);
         }
         admission.attachTo(ctx);

@@ -4,9 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.TlsKeyPair;
+import com.linecorp.armeria.server.Server;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.jwk.JWK;
+import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
@@ -18,6 +23,7 @@ import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.MutableClock;
+import io.tempo.core.testing.TestCertificates;
 import io.tempo.core.testing.TestIssuer;
 
 import org.junit.jupiter.api.AutoClose;
@@ -25,6 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,6 +41,7 @@ import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 class AuthenticatorTest {
 
@@ -151,12 +160,12 @@ class AuthenticatorTest {
     void theIssuersTokensAreAcceptedAcrossARotationOfItsKey() throws Exception {
         startWithIssuer(true, "");
         String token = issuer.sign(issuer.claims());
-        assertThat(accepted(token)).isEqualTo(ADA);
+        assertThat(accepted(token).grants()).isEqualTo(ADA.grants());
         assertThat(authenticator.authenticate(token)).as("cached").isDone();
 
         issuer.rotateTo(new RSAKeyGenerator(2048).keyID("next").generate());
         String next = issuer.sign(issuer.claims());
-        Eventually.passes("the new key is known", () -> assertThat(accepted(next)).isEqualTo(ADA));
+        assertThat(accepted(next).grants()).isEqualTo(ADA.grants());
         assertThat(refused(issuer.sign(issuer.claims().audience("other"))))
                 .hasMessageContaining("aud");
     }
@@ -181,12 +190,15 @@ class AuthenticatorTest {
                         hmac.serialize())) {
             assertThat(refused(token).isTemporary()).as(token).isFalse();
         }
-        // More than the rate limit lets download the keys again.
-        for (int i = 0; i < 20; i++) {
-            AuthenticationException refusal =
-                    refused(TestIssuer.sign(issuer.claims(), TestIssuer.newKey()));
-            assertThat(refusal).hasMessageContaining("not signed by a key of the issuer");
+        int downloads = issuer.downloads();
+        List<String> forged =
+                Stream.generate(() -> TestIssuer.sign(issuer.claims(), TestIssuer.newKey()))
+                        .limit(20)
+                        .toList();
+        for (var check : forged.stream().map(authenticator::authenticate).toList()) {
+            assertThatThrownBy(check::join).hasMessageContaining("not signed by a key of the issuer");
         }
+        assertThat(issuer.downloads() - downloads).as("they share downloads").isLessThan(10);
     }
 
     @Test
@@ -204,6 +216,14 @@ class AuthenticatorTest {
         int downloads = issuer.downloads();
         assertThat(accepted(issuer.sign(issuer.claims().subject("bob"))).name()).isEqualTo("bob");
         assertThat(issuer.downloads()).isEqualTo(downloads);
+
+        // Senders drop their spans after a 401.
+        issuer.rotateTo(TestIssuer.newKey());
+        for (int i = 0; i < 5; i++) {
+            assertThat(refused(issuer.sign(issuer.claims())).isTemporary()).isTrue();
+        }
+        clock.advance(Duration.ofHours(7));
+        assertThat(refused(token).isTemporary()).as("a key of long ago").isTrue();
     }
 
     @Test
@@ -213,12 +233,34 @@ class AuthenticatorTest {
                 issuer.sign(
                         issuer.claims()
                                 .claim("email", "ada@a.example\nforged")
-                                .claim("https://a.example/t", "shop, /staff")
+                                .claim("https://a.example/t", "shop, /staff/eu")
                                 .claim("realm", Map.of("roles", List.of("offline", "read", 7))));
-        assertThat(accepted(token))
-                .isEqualTo(new Identity("ada@a.example?forged", ADA.tenants(), ADA.roles()));
-        assertThat(accepted(issuer.sign(issuer.claims())))
-                .isEqualTo(new Identity("ada", Set.of(), Set.of()));
+        assertThat(accepted(token).name()).isEqualTo("ada@a.example?forged");
+        assertThat(accepted(token).grants()).isEqualTo(ADA.grants());
+        assertThat(accepted(issuer.sign(issuer.claims())).grants())
+                .containsExactly(new Identity.Grant(Set.of(), Set.of()));
+    }
+
+    @Test
+    void anIssuerWithAPrivateAuthorityNeedsItsFile() throws Exception {
+        TestCertificates.Pair pair = TestCertificates.make(folder, "issuer", "ip:127.0.0.1");
+        JWK key = TestIssuer.newKey();
+        try (Server keys =
+                Server.builder()
+                        .https(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                        .tls(TlsKeyPair.of(pair.key().toFile(), pair.certificate().toFile()))
+                        .service("/keys", (_, _) -> HttpResponse.ofJson(new JWKSet(key).toJSONObject()))
+                        .build()) {
+            keys.start().join();
+            String url = "jwks_url: 'https://127.0.0.1:" + keys.activeLocalPort() + "/keys'";
+            String token = TestIssuer.sign(issuer.claims(), key);
+            startWithIssuer(true, url);
+            assertThat(refused(token).isTemporary()).isTrue();
+            authenticator.close();
+
+            startWithIssuer(true, url + ", ca_file: '" + pair.certificate() + "'");
+            assertThat(accepted(token).name()).isEqualTo("ada");
+        }
     }
 
     @Test

@@ -236,6 +236,37 @@ class GateTest {
     }
 
     @Test
+    void theRolesOfAMappingApplyToItsTenantsOnly() throws IOException {
+        try (TestIssuer issuer = new TestIssuer()) {
+            start(
+                    """
+                    multitenancy_enabled: true
+                    auth:
+                      oidc:
+                        issuer: '%s'
+                        audience: tempo
+                        mappings:
+                          - {claim: sub, values: [ada], tenants: ['*'], roles: [read]}
+                          - {claim: sub, values: [ada], tenants: [bank], roles: [admin]}
+                    """
+                            .formatted(issuer.url()));
+            String ada = bearer(issuer.sign(issuer.claims()));
+            assertThat(post(Access.READ, ada, "x-scope-orgid: zoo")).isEqualTo("200 ada [zoo]");
+            assertThat(post(Access.ADMIN, ada)).isEqualTo("200 ada [bank]");
+            assertThat(post(Access.OPERATOR, ada)).startsWith("403");
+            assertThat(post(Access.ADMIN, ada, "x-scope-orgid: shop"))
+                    .startsWith("403 token ada is not valid for tenant shop: it has")
+                    .contains("roles [admin] for tenants [bank]", "tenants is [shop]");
+
+            // After a 503 for a missing tenant, a collector would retry for ever.
+            String nowhere =
+                    issuer.sign(issuer.claims().claim("tenants", "a/b").claim("roles", "write"));
+            assertThat(post(Access.WRITE, bearer(nowhere)))
+                    .startsWith("403 token ada is not valid for any tenant");
+        }
+    }
+
+    @Test
     void pagesOfOtherOriginsChangeNothing() throws IOException {
         start("server: {allowed_hosts: [tempo.example]}");
         String own = "origin: http://127.0.0.1:" + server.activeLocalPort();
