@@ -91,6 +91,11 @@ public final class Gate implements DecoratingHttpServiceFunction {
         return List.copyOf(servers);
     }
 
+    /** The registry of the process that this gate guards. */
+    MeterRegistry metrics() {
+        return metrics;
+    }
+
     void started(Server server) {
         servers.add(server);
     }

@@ -1,49 +1,50 @@
 package io.tempo.core.server;
 
 import com.linecorp.armeria.common.SessionProtocol;
-import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.ServerListener;
+import com.linecorp.armeria.server.ServerTlsConfig;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.tempo.core.config.ListenerTlsConfig;
 import io.tempo.core.config.ReceiversConfig;
+import io.tempo.core.server.ListenerCertificates.Pem;
+import io.tempo.core.tasks.PeriodicTask;
 import io.tempo.core.tls.PemSource;
 import io.tempo.core.tls.TlsCiphers;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * How a listener speaks: in the clear, or TLS alone, with or without certificates of clients.
- * Immutable.
+ * Files of certificates are reloaded while it listens. Thread-safe.
  */
 public final class ListenerTls {
 
     /** HTTP/1.1 and HTTP/2 in the clear. */
-    public static final ListenerTls NONE = new ListenerTls(null, ClientAuth.NONE, null, null, null);
+    public static final ListenerTls NONE = new ListenerTls(null, ClientAuth.NONE, null, null);
 
-    private final TlsKeyPair identity;
+    private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(2);
+
+    private final ListenerCertificates certificates;
     private final ClientAuth clientAuth;
-
-    /** Authorities of clients' certificates; null to take any certificate. */
-    private final List<X509Certificate> authorities;
-
     private final List<String> ciphers;
     private final List<String> versions;
 
     private ListenerTls(
-            TlsKeyPair identity,
+            ListenerCertificates certificates,
             ClientAuth clientAuth,
-            List<X509Certificate> authorities,
             List<String> ciphers,
             List<String> versions) {
-        this.identity = identity;
+        this.certificates = certificates;
         this.clientAuth = clientAuth;
-        this.authorities = authorities;
         this.ciphers = ciphers;
         this.versions = versions;
     }
@@ -70,28 +71,16 @@ public final class ListenerTls {
             }
             return NONE;
         }
-        TlsKeyPair identity =
-                PemSource.identity(
-                        PemSource.of(key, "cert", config.cert(), "cert_file", config.certFile()),
-                        PemSource.of(
-                                key, "key", config.key().value(), "key_file", config.keyFile()));
-        PemSource authorities =
-                clients
-                        ? PemSource.of(
-                                key,
-                                "client_ca",
-                                config.clientCa(),
-                                "client_ca_file",
-                                config.clientCaFile())
-                        : null;
+        ListenerCertificates certificates =
+                new ListenerCertificates(() -> read(key, config, clients));
         String type = config.clientAuthType();
         boolean verified = type.equals("VerifyClientCertIfGiven") || type.startsWith("RequireAndV");
-        if (verified && authorities == null) {
+        if (verified && !clients) {
             throw new IOException(
                     "%s.client_auth_type %s needs client_ca or client_ca_file"
                             .formatted(key, type));
         }
-        if (!verified && authorities != null) {
+        if (!verified && clients) {
             throw new IOException(
                     "%s has a client CA, but client_auth_type %s checks no certificate; expected RequireAndVerifyClientCert or VerifyClientCertIfGiven"
                             .formatted(key, type.isEmpty() ? "is not set and" : type));
@@ -103,11 +92,26 @@ public final class ListenerTls {
                     default -> ClientAuth.NONE;
                 };
         return new ListenerTls(
-                identity,
+                certificates,
                 auth,
-                authorities == null ? null : authorities.certificates(),
                 TlsCiphers.known("server.tls_cipher_suites", ciphers),
                 TlsCiphers.protocols(minVersion.equals("VersionTLS13")));
+    }
+
+    private static Pem read(String key, ListenerTlsConfig config, boolean clients)
+            throws IOException {
+        return new Pem(
+                PemSource.of(key, "cert", config.cert(), "cert_file", config.certFile()),
+                PemSource.of(key, "key", config.key().value(), "key_file", config.keyFile()),
+                clients
+                        ? Optional.of(
+                                PemSource.of(
+                                        key,
+                                        "client_ca",
+                                        config.clientCa(),
+                                        "client_ca_file",
+                                        config.clientCaFile()))
+                        : Optional.empty());
     }
 
     /**
@@ -117,35 +121,47 @@ public final class ListenerTls {
      * @throws IOException naming the key, and the file, that cannot be used
      */
     public static ListenerTls of(String key, ReceiversConfig.Tls config) throws IOException {
-        TlsKeyPair identity =
-                PemSource.identity(
-                        PemSource.of(
-                                key, "cert_pem", config.certPem(), "cert_file", config.certFile()),
-                        PemSource.of(
-                                key,
-                                "key_pem",
-                                config.keyPem().value(),
-                                "key_file",
-                                config.keyFile()));
-        boolean clients = !config.clientCaFile().isEmpty();
         return new ListenerTls(
-                identity,
-                clients ? ClientAuth.REQUIRE : ClientAuth.NONE,
-                clients
-                        ? PemSource.read(key + ".client_ca_file", config.clientCaFile())
-                                .certificates()
-                        : null,
+                new ListenerCertificates(() -> read(key, config)),
+                config.clientCaFile().isEmpty() ? ClientAuth.NONE : ClientAuth.REQUIRE,
                 TlsCiphers.known(key + ".cipher_suites", config.cipherSuites()),
                 TlsCiphers.protocols(config.minVersion().equals("1.3")));
     }
 
+    private static Pem read(String key, ReceiversConfig.Tls config) throws IOException {
+        String authorities = config.clientCaFile();
+        return new Pem(
+                PemSource.of(key, "cert_pem", config.certPem(), "cert_file", config.certFile()),
+                PemSource.of(key, "key_pem", config.keyPem().value(), "key_file", config.keyFile()),
+                authorities.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(PemSource.read(key + ".client_ca_file", authorities)));
+    }
+
     /** Makes a server listen at an address, in this way. */
-    void listen(ServerBuilder server, InetSocketAddress address) {
-        if (identity == null) {
+    void listen(ServerBuilder server, InetSocketAddress address, MeterRegistry metrics) {
+        if (!enabled()) {
             server.port(address, SessionProtocol.HTTP);
             return;
         }
-        server.port(address, SessionProtocol.HTTPS).tls(identity).tlsCustomizer(this::customize);
+        PeriodicTask reloader =
+                new PeriodicTask(
+                        "certificate-reload",
+                        "cannot reload a listener's certificate, the previous one stays in use",
+                        metrics,
+                        certificates::reload);
+        server.port(address, SessionProtocol.HTTPS)
+                .tlsProvider(
+                        certificates,
+                        ServerTlsConfig.builder()
+                                .clientAuth(clientAuth)
+                                .tlsCustomizer(this::customize)
+                                .build())
+                .serverListener(
+                        ServerListener.builder()
+                                .whenStarted(_ -> reloader.start(RELOAD_INTERVAL))
+                                .whenStopping(_ -> reloader.close())
+                                .build());
     }
 
     private void customize(SslContextBuilder context) {
@@ -153,15 +169,13 @@ public final class ListenerTls {
         if (!ciphers.isEmpty()) {
             context.ciphers(ciphers);
         }
-        if (authorities != null) {
-            context.trustManager(authorities);
-        } else if (clientAuth != ClientAuth.NONE) {
+        if (clientAuth != ClientAuth.NONE && !certificates.verifiesClients()) {
             context.trustManager(InsecureTrustManagerFactory.INSTANCE);
         }
     }
 
     /** Whether nothing but TLS is spoken. */
     public boolean enabled() {
-        return identity != null;
+        return certificates != null;
     }
 }

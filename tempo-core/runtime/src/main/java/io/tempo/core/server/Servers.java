@@ -76,7 +76,7 @@ public final class Servers {
                         .errorHandler(Servers::quietTimeouts)
                         .serverListener(ServerListener.builder().whenStarted(gate::started).build())
                         .decorator(gate);
-        tls.listen(server, address);
+        tls.listen(server, address, gate.metrics());
         if (!tls.enabled()) {
             server.childChannelPipelineCustomizer(HttpUpgrades::refuse);
         }
