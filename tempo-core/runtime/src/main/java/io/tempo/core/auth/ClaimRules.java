@@ -51,7 +51,8 @@ final class ClaimRules {
     }
 
     private static Mapping read(String key, AuthConfig.ClaimMapping mapping) {
-        if (mapping.values().isEmpty() || (mapping.tenants().isEmpty() && mapping.roles().isEmpty())) {
+        if (mapping.values().isEmpty()
+                || (mapping.tenants().isEmpty() && mapping.roles().isEmpty())) {
             throw new IllegalArgumentException(key + ": expected values, and tenants or roles");
         }
         Set<TenantId> tenants;
@@ -61,7 +62,8 @@ final class ClaimRules {
             throw new IllegalArgumentException(key + ".tenants: " + e.getMessage(), e);
         }
         Set<Role> roles = roles(mapping.roles().stream());
-        return new Mapping(mapping.claim(), Set.copyOf(mapping.values()), new Grant(tenants, roles));
+        return new Mapping(
+                mapping.claim(), Set.copyOf(mapping.values()), new Grant(tenants, roles));
     }
 
     Identity identity(Map<String, Object> claims) {
@@ -122,12 +124,14 @@ final class ClaimRules {
     }
 
     /**
-     * A claim by a path of names joined by dots. The names may have dots themselves, as URLs, client
-     * ids and {@code kubernetes.io} do, so every split is tried.
+     * A claim by a path of names joined by dots. The names may have dots themselves, as URLs,
+     * client ids and {@code kubernetes.io} do, so every split is tried.
      */
     private static Optional<Object> claim(Map<?, ?> claims, String path) {
         Optional<Object> found = Optional.ofNullable(claims.get(path));
-        for (int dot = path.indexOf('.'); found.isEmpty() && dot >= 0; dot = path.indexOf('.', dot + 1)) {
+        for (int dot = path.indexOf('.');
+                found.isEmpty() && dot >= 0;
+                dot = path.indexOf('.', dot + 1)) {
             if (claims.get(path.substring(0, dot)) instanceof Map<?, ?> inner) {
                 found = claim(inner, path.substring(dot + 1));
             }
@@ -157,8 +161,8 @@ final class ClaimRules {
     }
 
     /**
-     * Keycloak writes a group as its path, {@code /shop}. Subgroups and other values of a claim such
-     * as {@code groups} cannot be tenant ids.
+     * Keycloak writes a group as its path, {@code /shop}. Subgroups and other values of a claim
+     * such as {@code groups} cannot be tenant ids.
      */
     private static Stream<TenantId> tenant(String word) {
         try {

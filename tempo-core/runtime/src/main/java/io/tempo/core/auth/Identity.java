@@ -62,7 +62,9 @@ public record Identity(String name, List<Grant> grants, String claims) {
         return grants.stream().allMatch(grant -> grant.roles().contains(role))
                 ? this
                 : new Identity(
-                        name, grants.stream().filter(g -> g.roles().contains(role)).toList(), claims);
+                        name,
+                        grants.stream().filter(g -> g.roles().contains(role)).toList(),
+                        claims);
     }
 
     /** The tenants for which the token has any role. */

@@ -88,7 +88,10 @@ final class IssuerKeys implements JWKSource<SecurityContext>, AutoCloseable {
     private static ResourceRetriever client(AuthConfig.Oidc config) {
         SSLSocketFactory tls;
         try {
-            tls = ClientTls.trusting("auth.oidc.ca_file", config.caFile()).context().getSocketFactory();
+            tls =
+                    ClientTls.trusting("auth.oidc.ca_file", config.caFile())
+                            .context()
+                            .getSocketFactory();
         } catch (IOException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }

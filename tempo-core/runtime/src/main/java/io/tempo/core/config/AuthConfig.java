@@ -46,14 +46,16 @@ public record AuthConfig(
                     s.text("issuer"),
                     s.text("audience"),
                     s.text("jwks_url"),
- s.text("ca_file"),
+                    s.text("ca_file"),
                     s.text("tenants_claim"),
                     s.text("roles_claim"),
- s.list("mappings", ClaimMapping::of));
+                    s.list("mappings", ClaimMapping::of));
         }
     }
 
-    /** An item of {@code auth.oidc.mappings}: what a token gets whose claim has one of the values. */
+    /**
+     * An item of {@code auth.oidc.mappings}: what a token gets whose claim has one of the values.
+     */
     public record ClaimMapping(
             String claim, List<String> values, List<String> tenants, List<String> roles) {
 

@@ -196,7 +196,8 @@ class AuthenticatorTest {
                         .limit(20)
                         .toList();
         for (var check : forged.stream().map(authenticator::authenticate).toList()) {
-            assertThatThrownBy(check::join).hasMessageContaining("not signed by a key of the issuer");
+            assertThatThrownBy(check::join)
+                    .hasMessageContaining("not signed by a key of the issuer");
         }
         assertThat(issuer.downloads() - downloads).as("they share downloads").isLessThan(10);
     }
@@ -249,7 +250,9 @@ class AuthenticatorTest {
                 Server.builder()
                         .https(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                         .tls(TlsKeyPair.of(pair.key().toFile(), pair.certificate().toFile()))
-                        .service("/keys", (_, _) -> HttpResponse.ofJson(new JWKSet(key).toJSONObject()))
+                        .service(
+                                "/keys",
+                                (_, _) -> HttpResponse.ofJson(new JWKSet(key).toJSONObject()))
                         .build()) {
             keys.start().join();
             String url = "jwks_url: 'https://127.0.0.1:" + keys.activeLocalPort() + "/keys'";

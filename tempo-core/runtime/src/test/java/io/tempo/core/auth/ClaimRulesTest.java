@@ -26,9 +26,11 @@ class ClaimRulesTest {
             "tenants_claim: groups, roles_claim: resource_access.tempo.roles";
 
     private static ClaimRules rules(boolean multitenancy, String keys) {
-        String yaml = "auth: {oidc: {issuer: 'https://login.invalid', audience: tempo, %s}}";
+        String yaml =
+                "auth: {oidc: {issuer: 'https://login.invalid', audience: tempo, %s}}"
+                        .formatted(keys);
         return new ClaimRules(
-                ConfigLoader.fromYaml(yaml.formatted(keys)).auth().orElseThrow().oidc().orElseThrow(),
+                ConfigLoader.fromYaml(yaml).auth().orElseThrow().oidc().orElseThrow(),
                 multitenancy);
     }
 
@@ -73,7 +75,8 @@ class ClaimRulesTest {
     void keycloaksTokenOfACollectorWithAClientIdThatHasDots() throws ParseException {
         Identity collector =
                 identity(
-                        "tenants_claim: groups, roles_claim: resource_access.tempo.example.com.roles",
+                        "tenants_claim: groups, roles_claim:"
+                                + " resource_access.tempo.example.com.roles",
                         """
                         {"aud": ["tempo.example.com", "account"], "typ": "Bearer", "azp": "collector",
                          "resource_access": {"tempo": {"roles": ["admin"]}, "tempo.example.com": {"roles": ["write"]}},
@@ -111,10 +114,13 @@ class ClaimRulesTest {
     void aMappingMatchesWholeValues(String claim, String value, boolean matches, String claims)
             throws ParseException {
         String mapping =
-                "mappings: [{claim: %s, values: [other, '%s'], tenants: [shop], roles: [read]}]";
-        assertThat(identity(mapping.formatted(claim, value), claims).grants())
+                "mappings: [{claim: %s, values: [other, '%s'], tenants: [shop], roles: [read]}]"
+                        .formatted(claim, value);
+        assertThat(identity(mapping, claims).grants())
                 .hasToString(
-                        matches ? "[roles [read] for tenants [shop]]" : "[roles [] for tenants []]");
+                        matches
+                                ? "[roles [read] for tenants [shop]]"
+                                : "[roles [] for tenants []]");
     }
 
     @Test

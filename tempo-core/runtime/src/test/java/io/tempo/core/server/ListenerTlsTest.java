@@ -109,7 +109,12 @@ class ListenerTlsTest {
             Files.copy(renewed.certificate(), certificate, REPLACE_EXISTING);
             Eventually.until(
                     "the certificate without its key is refused",
-                    () -> gate.metrics().get("tempo_periodic_task_failures_total").counter().count() > 0);
+                    () ->
+                            gate.metrics()
+                                            .get("tempo_periodic_task_failures_total")
+                                            .counter()
+                                            .count()
+                                    > 0);
             assertThat(status(server, old)).isEqualTo(200);
 
             Files.copy(renewed.key(), key, REPLACE_EXISTING);
