@@ -36,6 +36,7 @@ import io.tempo.querier.frontend.JobQueue;
 import io.tempo.querier.frontend.RecentSource;
 import io.tempo.querier.remote.LiveStoreServer;
 import io.tempo.querier.remote.PeerJobs;
+import io.tempo.querier.remote.SpreadScans;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -177,8 +178,8 @@ final class PeerParts implements RecentParts {
         JobQueue queue = new JobQueue(config.queryFrontend().maxOutstandingPerTenant(), metrics);
         Querier querier =
                 new Querier(backend.store(), new PeerJobs(peer::roster, client, own)).with(tables);
-        shell.serving(
-                "querier", Queriers.of(shell, querier, PROCESSORS).start(queue, WAITING_JOBS));
+        Queriers queriers = spread(Queriers.of(shell, querier, PROCESSORS), server);
+        shell.serving("querier", queriers.start(queue, WAITING_JOBS));
         shell.serving("job-queue", queue);
         FrontendApi.add(
                 shell,
@@ -187,6 +188,21 @@ final class PeerParts implements RecentParts {
                 backend.list(),
                 queue,
                 metrics);
+    }
+
+    /** Shares scans of a bucket with the other members. In a folder they would gain nothing. */
+    private Queriers spread(Queriers own, LiveStoreServer server) {
+        if (own.waitingScans() == 0) {
+            return own;
+        }
+        server.takeScans(
+                own.runner(),
+                own.scans() + own.waitingScans(),
+                id -> peer.self().filter(self -> self.id().toString().equals(id)).isPresent());
+        return new Queriers(
+                new SpreadScans(peer::roster, client, own.runner(), shell.metrics()),
+                own.scans(),
+                own.waitingScans());
     }
 
     private void bindMetrics() {

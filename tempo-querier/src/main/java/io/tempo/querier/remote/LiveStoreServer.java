@@ -16,6 +16,7 @@ import io.tempo.querier.PartitionReader;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.StoredBlocks;
 
 import org.slf4j.Logger;
@@ -23,9 +24,12 @@ import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * A live-store's side: does jobs on its partitions for queriers, so many at a time; some more may
@@ -42,7 +46,10 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
     private final PartitionReader reader;
     private final Settings settings;
     private final ThreadPoolExecutor workers;
+    private volatile Scans scans;
     private volatile boolean closed;
+
+    private record Scans(JobRunner runner, ExecutorService threads, Predicate<String> isSelf) {}
 
     /**
      * What a server is set to do.
@@ -69,6 +76,25 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
                         Thread.ofPlatform().daemon().name("recent-", 0).factory());
     }
 
+    /**
+     * Also takes scans of stored blocks from identical instances; see {@link SpreadScans}. They have
+     * threads of their own, since they wait for the bucket.
+     *
+     * @param concurrency scans at a time; more are turned away
+     * @param isSelf whether an incarnation's id is this process's
+     */
+    public void takeScans(JobRunner runner, int concurrency, Predicate<String> isSelf) {
+        ExecutorService threads =
+                new ThreadPoolExecutor(
+                        0,
+                        concurrency,
+                        1,
+                        TimeUnit.MINUTES,
+                        new SynchronousQueue<>(),
+                        Thread.ofPlatform().daemon().name("peer-scan-", 0).factory());
+        scans = new Scans(runner, threads, isSelf);
+    }
+
     /** Adds the service to a server. */
     public void register(ServerBuilder server) {
         server.service(
@@ -93,7 +119,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
     public void run(RecentJob job, StreamObserver<RecentJobOutcome> querier) {
         Serving serving = new Serving(job, (ServerCallStreamObserver<RecentJobOutcome>) querier);
         try {
-            workers.execute(serving);
+            (isScan(job) ? scans.threads : workers).execute(serving);
         } catch (RejectedExecutionException full) {
             serving.answer(
                     JobExecution.failure(
@@ -102,6 +128,10 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
                                     ? "the live-store is stopping"
                                     : settings.maxWaiting() + " jobs are already queued"));
         }
+    }
+
+    private boolean isScan(RecentJob job) {
+        return scans != null && !job.getJob().hasPartition();
     }
 
     /** A job that a querier waits for. */
@@ -141,7 +171,15 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
                 return;
             }
             JobExecution execution = new JobExecution(settings.maxAnswerBytes());
-            answer(execution.run(job.getJob(), this, this::read));
+            answer(execution.run(job.getJob(), this, isScan(job) ? this::scan : this::read));
+        }
+
+        private JobResult scan(Job asked, JobControl control) throws NotOwnedException {
+            // Another installation has another bucket.
+            if (!scans.isSelf.test(job.getIncarnation())) {
+                throw new NotOwnedException(0);
+            }
+            return scans.runner.run(asked, control);
         }
 
         private JobResult read(Job asked, JobControl control) throws NotOwnedException {
@@ -178,6 +216,9 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
     public void close() throws InterruptedException {
         closed = true;
         workers.shutdown();
+        if (scans != null) {
+            scans.threads.shutdown();
+        }
         if (!workers.awaitTermination(STOP_TIME.toSeconds(), TimeUnit.SECONDS)) {
             log.warn("jobs did not end within {} s", STOP_TIME.toSeconds());
         }

@@ -1,9 +1,7 @@
 package io.tempo.querier.remote;
 
 import io.tempo.core.jobs.JobFailed;
-import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.jobs.RecentJobOutcome;
-import io.tempo.core.jobs.RecentJobsGrpc;
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.Roster;
 import io.tempo.core.peers.remote.PeerClient;
@@ -22,11 +20,6 @@ import io.tempo.querier.job.StoredBlocks;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
@@ -35,8 +28,6 @@ import java.util.function.Supplier;
  * the answer partial. Thread-safe.
  */
 public final class PeerJobs implements JobRunner {
-    private static final long CANCEL_CHECK_MILLIS = 50;
-
     private final Supplier<Roster> roster;
     private final PeerClient client;
     private final PartitionReader own;
@@ -88,21 +79,7 @@ public final class PeerJobs implements JobRunner {
         if (unreachable.isPresent()) {
             throw new IOException(unreachable.get());
         }
-        RecentJob message =
-                RecentJob.newBuilder()
-                        .setJob(JobCodec.encode(job))
-                        .setFloorNanos(control.floorNanos())
-                        .setMaxAnswerBytes(
-                                Math.min(control.maxAnswerBytes(), client.maxReceiveBytes()))
-                        .build();
-        RecentJobOutcome outcome =
-                await(
-                        member,
-                        client.watch(
-                                member,
-                                client.stub(member, RecentJobsGrpc.RecentJobsFutureStub.class)
-                                        .run(message)),
-                        control);
+        RecentJobOutcome outcome = new PeerJobCall(client, member, job, control).recent();
         if (outcome.hasDone()) {
             // Rare: the member has late spans, which the query also reads from object storage.
             Optional<StoredBlocks> more =
@@ -125,29 +102,6 @@ public final class PeerJobs implements JobRunner {
             case TOO_LARGE -> throw new AnswerTooLargeException(failure.getMessage());
             case NOT_OWNED -> throw new IOException("it has restarted or was taken over");
             default -> throw new IOException(failure.getMessage());
-        }
-    }
-
-    /** Waits as long as the query does, and the member answers pings. */
-    private RecentJobOutcome await(Member member, Future<RecentJobOutcome> call, JobControl control)
-            throws IOException {
-        try {
-            while (true) {
-                try {
-                    return call.get(CANCEL_CHECK_MILLIS, TimeUnit.MILLISECONDS);
-                } catch (TimeoutException stillRunning) {
-                    if (control.isCancelled()) {
-                        throw new CancellationException("the job was cancelled");
-                    }
-                }
-            }
-        } catch (ExecutionException e) {
-            throw new IOException(client.failed(member, e.getCause()), e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new CancellationException("interrupted");
-        } finally {
-            call.cancel(true);
         }
     }
 }

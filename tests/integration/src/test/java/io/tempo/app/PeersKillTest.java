@@ -44,7 +44,7 @@ class PeersKillTest {
         Files.writeString(
                 yaml,
                 """
-                peers: {enabled: true, log: bucket, heartbeat_timeout: 15s}
+                peers: {enabled: true, log: bucket, heartbeat_timeout: 2m}
                 server:
                   http_listen_address: localhost
                   http_listen_port: ${API}
@@ -101,6 +101,8 @@ class PeersKillTest {
         checkEachSpanIsThereOnce(load, clients.get(0));
         checkEachSpanIsThereOnce(load, clients.get(1));
         checkALogWasTakenOver();
+        assertThat(clients.get(0).get("/metrics").body() + clients.get(1).get("/metrics").body())
+                .containsPattern("tempo_peers_forwarded_scans_total [1-9]");
 
         assertThat(processes.get(0).terminate()).isZero();
         checkEachSpanIsThereOnce(load, clients.get(1));

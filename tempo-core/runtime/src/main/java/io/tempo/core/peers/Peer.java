@@ -122,7 +122,7 @@ public final class Peer {
     }
 
     /** Why this instance cannot use the bucket that holds its log; empty if it can. */
-    public Optional<String> storeProblem() {
+    private Optional<String> storeProblem() {
         Member now = self;
         // An idle log makes no requests, so only the heartbeat shows that the bucket is gone.
         if (now != null

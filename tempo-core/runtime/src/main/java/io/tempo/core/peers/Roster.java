@@ -1,8 +1,11 @@
 package io.tempo.core.peers;
 
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * The members as one instance sees them at one moment. A query takes the roster first and the block
@@ -48,6 +51,28 @@ public record Roster(List<Entry> entries, Optional<String> doubt) {
     /** All members, whatever their state. */
     public List<Member> members() {
         return entries.stream().map(Entry::member).toList();
+    }
+
+    /**
+     * The active member that owns a block, by {@link Rendezvous} hashing; empty if it is this one.
+     *
+     * @param eligible tells which of the other members may own blocks
+     */
+    public Optional<Member> otherOwner(UUID block, Predicate<Member> eligible) {
+        List<Entry> owners =
+                entries.stream()
+                        .filter(
+                                entry ->
+                                        entry.state == State.SELF
+                                                || (entry.state == State.ACTIVE
+                                                        && eligible.test(entry.member)))
+                        .toList();
+        long[] keys = owners.stream().map(Entry::member).mapToLong(Rendezvous::key).toArray();
+        long item = block.getMostSignificantBits() ^ block.getLeastSignificantBits();
+        int owner = Rendezvous.owner(item, keys, new BitSet());
+        return (owner < 0 || owners.get(owner).state == State.SELF)
+                ? Optional.empty()
+                : Optional.of(owners.get(owner).member);
     }
 
     /** The members that take spans and share a global rate limit. */

@@ -39,6 +39,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
@@ -55,6 +56,9 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
     private static final Duration REFRESH_DEADLINE = Duration.ofSeconds(5);
     private static final Duration RETRY = Duration.ofSeconds(1);
     private static final long PING_PAUSE_MILLIS = 250;
+
+    /** How long a member gets no scans after it could not read the store. */
+    private static final Duration AVOIDED = Duration.ofSeconds(30);
 
     /** A late reply makes a member's clock seem behind, so the estimate falls only this fast. */
     private static final long CLOCK_STEP_MILLIS = 10;
@@ -73,8 +77,11 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         /** Why it is unreachable; null if it is not. */
         volatile String problem;
 
-        /** Its last answer; null until the right incarnation has answered. */
-        volatile Incarnation answer;
+        /** Whether the right incarnation has answered. */
+        volatile boolean verified;
+
+        final AtomicLong storeCheckedNanos = new AtomicLong(System.nanoTime());
+        volatile long avoidedUntilNanos = System.nanoTime();
 
         /** Its clock minus this process's. */
         volatile long clockOffsetMillis;
@@ -143,11 +150,35 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         return unreachable(member).isPresent();
     }
 
-    /** Whether a member has answered, and could use object storage when it last did. */
-    public boolean isHealthy(Member member) {
+    /** Whether a member is reachable, and has not failed a {@link #checkStore} lately. */
+    public boolean canReadStore(Member member) {
         Link link = link(member);
-        Incarnation answer = link.answer;
-        return link.problem == null && answer != null && !answer.getStoreProblem();
+        return link.problem == null && System.nanoTime() - link.avoidedUntilNanos >= 0;
+    }
+
+    /**
+     * For a caller that waits for a member's reads of the store. If that takes long, the member is
+     * asked now and then to read the member list, which tells a long job from a store that hangs.
+     * Does not wait.
+     *
+     * @param sinceNanos when the caller began to wait, by {@link System#nanoTime}
+     * @return {@link #canReadStore}
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback handles the failure.
+    public boolean checkStore(Member member, long sinceNanos) {
+        Link link = link(member);
+        long now = System.nanoTime();
+        long last = link.storeCheckedNanos.get();
+        if (Math.min(now - sinceNanos, now - last) >= patience.toNanos()
+                && link.storeCheckedNanos.compareAndSet(last, now)) {
+            call(member, patience, stub -> stub.refresh(RefreshRequest.getDefaultInstance()))
+                    .exceptionally(
+                            _ -> {
+                                link.avoidedUntilNanos = System.nanoTime() + AVOIDED.toNanos();
+                                return null;
+                            });
+        }
+        return canReadStore(member);
     }
 
     /**
@@ -261,10 +292,10 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         Link link = link(member);
         long offset = answer.getClockMillis() - PeerServer.clockMillis();
         link.clockOffsetMillis =
-                link.answer == null
-                        ? offset
-                        : Math.max(offset, link.clockOffsetMillis - CLOCK_STEP_MILLIS);
-        link.answer = answer;
+                link.verified
+                        ? Math.max(offset, link.clockOffsetMillis - CLOCK_STEP_MILLIS)
+                        : offset;
+        link.verified = true;
         return true;
     }
 
@@ -284,7 +315,7 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         if (!member.isOld()) {
             return link.pushes.add(request);
         }
-        if (link.answer == null) {
+        if (!link.verified) {
             // An old member does not check whom spans are meant for. A failed ping sets a problem.
             return ping(member)
                     .exceptionally(_ -> false)
@@ -300,7 +331,7 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         Link link = link(member);
         PushPartsRequest.Builder request =
                 PushPartsRequest.newBuilder().setIncarnation(member.id().toString());
-        if (link.answer != null) {
+        if (link.verified) {
             request.setSentAtMillis(PeerServer.clockMillis() + link.clockOffsetMillis);
         }
         parts.forEach(part -> request.addParts(part.request()));

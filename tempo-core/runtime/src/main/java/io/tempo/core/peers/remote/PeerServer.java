@@ -152,7 +152,6 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
         return Incarnation.newBuilder()
                 .setId(peer.self().map(self -> self.id().toString()).orElse(""))
                 .setClockMillis(clockMillis())
-                .setStoreProblem(peer.storeProblem().isPresent())
                 .build();
     }
 

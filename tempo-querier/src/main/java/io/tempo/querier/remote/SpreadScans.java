@@ -1,0 +1,92 @@
+package io.tempo.querier.remote;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.jobs.RecentJobOutcome;
+import io.tempo.core.peers.Member;
+import io.tempo.core.peers.Roster;
+import io.tempo.core.peers.remote.PeerClient;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.Scope;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Gives each scan of a stored block to the member that owns the block's id, so that a query uses
+ * the processors of all members, and each caches only its share. If that fails in any way, the scan
+ * runs here, so no answer depends on another member. Thread-safe.
+ */
+public final class SpreadScans implements JobRunner {
+    private static final Logger LOG = LoggerFactory.getLogger(SpreadScans.class);
+
+    private final Supplier<Roster> roster;
+    private final PeerClient client;
+    private final JobRunner local;
+    private final Counter forwarded;
+
+    /**
+     * A runner of all jobs of an instance.
+     *
+     * @param local runs the jobs that stay here
+     */
+    public SpreadScans(
+            Supplier<Roster> roster, PeerClient client, JobRunner local, MeterRegistry metrics) {
+        this.roster = roster;
+        this.client = client;
+        this.local = local;
+        this.forwarded =
+                Counter.builder("tempo_peers_forwarded_scans_total")
+                        .description("Scans of stored blocks that another instance has done")
+                        .register(metrics);
+    }
+
+    @Override
+    public JobResult run(Job job, JobControl control) {
+        return firstBlock(job)
+                .flatMap(block -> roster.get().otherOwner(block.blockId(), this::takesScans))
+                .flatMap(owner -> ask(owner, job, control))
+                .orElseGet(() -> local.run(job, control));
+    }
+
+    private static Optional<BlockMeta> firstBlock(Job job) {
+        if (!job.isScan() || job.scope().isOfView()) {
+            return Optional.empty();
+        }
+        return switch (job.scope()) {
+            case Scope.StoredBlock stored -> Optional.of(stored.meta());
+            case Scope.Places places -> places.blocks().stream().findFirst();
+            case Scope.Live _, Scope.LocalBlock _, Scope.Partitions _ -> Optional.empty();
+        };
+    }
+
+    private boolean takesScans(Member member) {
+        return !member.isOld() && client.canReadStore(member);
+    }
+
+    private Optional<JobResult> ask(Member owner, Job job, JobControl control) {
+        try {
+            RecentJobOutcome outcome = new PeerJobCall(client, owner, job, control).scan();
+            if (!outcome.hasDone()) {
+                throw new IOException(outcome.getFailed().getMessage());
+            }
+            JobResult result = AnswerCodec.decode(outcome.getDone(), job);
+            if (!result.work().unreadable().isEmpty()) {
+                throw new IOException(result.work().unreadable().getFirst());
+            }
+            forwarded.increment();
+            return Optional.of(result);
+        } catch (IOException e) {
+            LOG.debug("{} did not scan a block, scanning it here: {}", owner, e.getMessage());
+            return Optional.empty();
+        }
+    }
+}
