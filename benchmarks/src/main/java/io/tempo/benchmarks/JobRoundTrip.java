@@ -24,6 +24,7 @@ import io.tempo.querier.frontend.JobQueue;
 import io.tempo.querier.frontend.LocalWorkers;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.RecentSource;
+import io.tempo.querier.frontend.ResultCache;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
@@ -197,6 +198,7 @@ final class JobRoundTrip {
                                 () -> new PartitionOwnership(Collections.nCopies(PARTITIONS, List.of()))),
                         blocks,
                         new IndexStore(store, 1 << 24),
+                        ResultCache.of(blocks, 0),
                         queue,
                         config.queryFrontend(),
                         Duration.ofMinutes(10),

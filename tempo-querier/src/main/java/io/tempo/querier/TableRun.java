@@ -1,6 +1,8 @@
 package io.tempo.querier;
 
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
@@ -15,6 +17,7 @@ import io.tempo.querier.job.Task;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 
@@ -30,6 +33,9 @@ final class TableRun {
     private final SearchStats stats = new SearchStats();
     private final Unreadable unreadable = new Unreadable();
     private int tables;
+
+    /** As {@link JobResult#starts}. */
+    private Optional<Bounds> starts = Optional.empty();
 
     private TableRun(
             Task.OfTables<?> task, JobControl control, TableMemory memory, ScanScheduler scheduler) {
@@ -134,10 +140,19 @@ final class TableRun {
                 scan.beginDecoding();
                 visitor.visit(table, stats);
             }
+            Optional<Bounds> own = starts(table);
+            starts = tables == 0 ? own : starts.flatMap(known -> own.map(known::union));
             tables++;
         } catch (IOException | UncheckedIOException e) {
             unreadable.add(e);
         }
+    }
+
+    private static Optional<Bounds> starts(TraceTable table) {
+        // A trace whose duration has wrapped around may miss a window in which it starts.
+        return table.bounds(NumberField.TRACE_DURATION)
+                .flatMap(_ -> table.bounds(NumberField.TRACE_START))
+                .flatMap(traces -> table.bounds(NumberField.SPAN_START).map(traces::union));
     }
 
     /** Something could not be read. */
@@ -153,6 +168,7 @@ final class TableRun {
                         tables,
                         System.nanoTime() - began,
                         unreadable.problems(),
-                        unreadable.gone()));
+                        unreadable.gone()),
+                starts);
     }
 }

@@ -12,6 +12,7 @@ import io.tempo.querier.frontend.FrontendMetrics;
 import io.tempo.querier.frontend.JobQueue;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.RecentSource;
+import io.tempo.querier.frontend.ResultCache;
 
 import java.time.Duration;
 
@@ -30,11 +31,16 @@ final class FrontendApi {
             FrontendMetrics metrics) {
         Config config = shell.config();
         Duration readable = config.storage().trace().blocklistPoll().multipliedBy(2);
+        ResultCache results =
+                ResultCache.of(blocks, shell.memory().bytes(MemoryShare.RESULT_CACHE));
+        results.bindMetrics(shell.metrics());
+        shell.memory().addCache(MemoryShare.RESULT_CACHE, results::resize);
         QueryFrontend frontend =
                 new QueryFrontend(
                         recent,
                         blocks,
                         shell.indexes(store),
+                        results,
                         queue,
                         config.queryFrontend(),
                         readable,

@@ -58,6 +58,7 @@ final class QueryReport implements Explanation {
         private final String kind;
         private int jobs;
         private int skipped;
+        private int cached;
         private String reason = "";
         private JobWork work = JobWork.NONE;
         private List<String> unreadable = List.of();
@@ -85,7 +86,12 @@ final class QueryReport implements Explanation {
             return skipped;
         }
 
-        /** Why not; "" if all were done. */
+        /** Jobs whose results came from the cache. */
+        int cached() {
+            return cached;
+        }
+
+        /** Why jobs were skipped; "" if none was. */
         String reason() {
             return reason;
         }
@@ -219,6 +225,16 @@ final class QueryReport implements Explanation {
         place.jobs++;
         place.skipped++;
         place.reason = reason;
+    }
+
+    @Override
+    public synchronized void cached(PlannedJob job) {
+        place(job).cached++;
+    }
+
+    /** How many jobs the result cache has answered. */
+    synchronized int cachedJobs() {
+        return others.cached + places.values().stream().mapToInt(Place::cached).sum();
     }
 
     @Override

@@ -95,6 +95,9 @@ final class ReportJson {
             node.put("skipped", place.skipped());
             node.put("reason", place.reason());
         }
+        if (place.cached() > 0) {
+            node.put("cached", place.cached());
+        }
         work(node, place.work());
         node.put("milliseconds", place.work().nanos() / NANOS_PER_MILLI);
         if (!place.unreadable().isEmpty()) {
@@ -113,6 +116,7 @@ final class ReportJson {
         QueryWork work = report.work();
         node.put("jobs", work.jobs());
         node.put("completedJobs", work.completedJobs());
+        node.put("cachedJobs", report.cachedJobs());
         work(node, work.work());
         node.put("queueMilliseconds", report.queuedNanos() / NANOS_PER_MILLI);
         node.put("querierMilliseconds", work.work().nanos() / NANOS_PER_MILLI);

@@ -35,6 +35,9 @@ public interface Explanation {
     /** A job did not have to be done. */
     void skipped(PlannedJob job, String reason);
 
+    /** A job's result came from the {@link ResultCache}; {@link #done} is told of it as well. */
+    default void cached(PlannedJob job) {}
+
     /** A job was done. */
     void done(PlannedJob job, JobWork work);
 

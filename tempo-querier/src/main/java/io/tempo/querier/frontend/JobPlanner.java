@@ -33,14 +33,26 @@ final class JobPlanner {
 
     private final Task.OfTables<?> task;
     private final Predicate<BlockMeta> scanned;
+    private final KnownJobs known;
     private final long targetBytes;
     private final int slots;
     private int mostRowGroups;
     private int mostSmallBlocks;
     private final List<PlannedJob> jobs = new ArrayList<>();
 
+    /** Tells which blocks have shared a job before, as {@link ResultCache#blocksOfResult}. */
+    @FunctionalInterface
+    interface KnownJobs {
+        int blocksOfResult(TenantId tenant, Task.OfTables<?> task, List<BlockMeta> candidates);
+    }
+
     private JobPlanner(
-            Task.OfTables<?> task, Predicate<BlockMeta> scanned, long targetBytes, int slots) {
+            Task.OfTables<?> task,
+            Predicate<BlockMeta> scanned,
+            KnownJobs known,
+            long targetBytes,
+            int slots) {
+        this.known = known;
         this.task = task;
         this.scanned = scanned;
         this.targetBytes = targetBytes;
@@ -55,7 +67,7 @@ final class JobPlanner {
      */
     static List<PlannedJob> plan(
             List<Sources> sources, Task.OfTables<?> task, long targetBytes, int slots) {
-        return plan(sources, task, meta -> true, targetBytes, slots);
+        return plan(sources, task, meta -> true, (_, _, _) -> 0, targetBytes, slots);
     }
 
     /** Likewise, of the stored blocks only for those that are {@code scanned}. */
@@ -63,9 +75,10 @@ final class JobPlanner {
             List<Sources> sources,
             Task.OfTables<?> task,
             Predicate<BlockMeta> scanned,
+            KnownJobs known,
             long targetBytes,
             int slots) {
-        JobPlanner planner = new JobPlanner(task, scanned, targetBytes, Math.max(1, slots));
+        JobPlanner planner = new JobPlanner(task, scanned, known, targetBytes, Math.max(1, slots));
         int rowGroups = 0;
         for (Sources s : sources) {
             rowGroups += planner.rowGroups(s);
@@ -150,6 +163,24 @@ final class JobPlanner {
                 Comparator.comparingLong(BlockMeta::endNanos)
                         .reversed()
                         .thenComparing(BlockMeta::blockId));
+        int from = 0;
+        int to = 0;
+        while (to < blocks.size()) {
+            int cached = known.blocksOfResult(tenant, task, blocks.subList(to, blocks.size()));
+            if (cached == 0) {
+                to++;
+                continue;
+            }
+            addGroups(tenant, blocks.subList(from, to));
+            from = to + cached;
+            List<BlockMeta> group = blocks.subList(to, from);
+            jobs.add(jobOn(tenant, group, group.stream().mapToLong(BlockMeta::size).sum()));
+            to = from;
+        }
+        addGroups(tenant, blocks.subList(from, to));
+    }
+
+    private void addGroups(TenantId tenant, List<BlockMeta> blocks) {
         int from = 0;
         long bytes = 0;
         for (int to = 0; to < blocks.size(); to++) {

@@ -51,6 +51,7 @@ public final class QueryFrontend {
     private final SourceOpener opener;
     private final BlockSelector selector;
     private final RollupAnswers rollups;
+    private final ResultCache cache;
     private final JobQueue queue;
     private final QueryFrontendConfig config;
     private final AnswerMemory answers;
@@ -69,6 +70,7 @@ public final class QueryFrontend {
             RecentSource recent,
             BlockList blocks,
             IndexStore indexes,
+            ResultCache cache,
             JobQueue queue,
             QueryFrontendConfig config,
             Duration compactedBlocksReadable,
@@ -78,6 +80,7 @@ public final class QueryFrontend {
         this.opener = new SourceOpener(recent, blocks, clock);
         this.selector = new BlockSelector(indexes);
         this.rollups = new RollupAnswers(indexes.cacheBytes());
+        this.cache = cache;
         this.queue = queue;
         this.config = config;
         this.answers = new AnswerMemory(answers);
@@ -381,7 +384,8 @@ public final class QueryFrontend {
 
     private <T> T answer(QueryContext query, QuerySession.Answering<T> answering)
             throws InterruptedException {
-        try (QuerySession session = QuerySession.open(query, opener, queue, answers, journal)) {
+        try (QuerySession session =
+                QuerySession.open(query, opener, cache, queue, answers, journal)) {
             return session.answer(answering);
         }
     }
@@ -414,6 +418,7 @@ public final class QueryFrontend {
                         session.sources(),
                         task,
                         selection::isScanned,
+                        cache::blocksOfResult,
                         targetBytes,
                         queue.scanSlots())
                 .stream()

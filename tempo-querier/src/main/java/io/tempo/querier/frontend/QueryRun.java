@@ -8,9 +8,11 @@ import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SplitJobException;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SortedSet;
@@ -49,6 +51,7 @@ final class QueryRun implements JobQueue.Source {
     private volatile Plan plan;
     private final JobQueue queue;
     private final QueryContext query;
+    private final ResultCache cache;
     private final Predicate<UUID> incomplete;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -74,6 +77,15 @@ final class QueryRun implements JobQueue.Source {
 
     /** Jobs that may be handed out: up to this one. */
     private int released;
+
+    /** The last job of the plan that the cache was asked for. */
+    private int askedCache = -1;
+
+    /** Those of {@link #finished} that are from the cache, and take no memory of their own. */
+    private int unmergedHits;
+
+    /** Merged hits of a search that were computed with a floor, and lack what ranks below it. */
+    private final List<Attempt> pruned = new ArrayList<>();
 
     /** Memory of the largest result so far. */
     private long largestBytes;
@@ -129,7 +141,13 @@ final class QueryRun implements JobQueue.Source {
      *
      * @param incomplete blocks without which the answer has to do if they lack objects
      */
-    QueryRun(Plan plan, JobQueue queue, QueryContext query, Predicate<UUID> incomplete) {
+    QueryRun(
+            Plan plan,
+            JobQueue queue,
+            ResultCache cache,
+            QueryContext query,
+            Predicate<UUID> incomplete) {
+        this.cache = cache;
         this.plan = plan;
         this.queue = queue;
         this.query = query;
@@ -150,13 +168,17 @@ final class QueryRun implements JobQueue.Source {
             }
             Attempt attempt = nextAgain(room);
             if (attempt == null
-                    && (finished.size() >= MAX_UNMERGED || unmergedBytes > MAX_UNMERGED_BYTES)) {
+                    && (finished.size() - unmergedHits >= MAX_UNMERGED
+                            || unmergedBytes > MAX_UNMERGED_BYTES)) {
                 // What is merged next is done already, under way, or among those to do again.
                 return null;
             }
             while (attempt == null && next < released) {
                 PlannedJob job = plan.jobs().get(next);
                 if (plan.needed().test(job)) {
+                    if (takeFromCache(job)) {
+                        continue;
+                    }
                     if (!room.isFor(job.job().isScan(), Set.of())) {
                         return null;
                     }
@@ -177,6 +199,22 @@ final class QueryRun implements JobQueue.Source {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Finishes the next job if the cache has its result, which the merging thread decodes. */
+    private boolean takeFromCache(PlannedJob job) {
+        Optional<CachedResult> hit = askedCache < next ? cache.get(job.job()) : Optional.empty();
+        askedCache = next;
+        if (hit.isEmpty()) {
+            return false;
+        }
+        Attempt attempt = new Attempt(new Position(next++, 0), job, 1, new HashSet<>());
+        attempt.cached = hit.get();
+        finished.add(attempt);
+        unmergedHits++;
+        query.started();
+        changed.signalAll();
+        return true;
     }
 
     /** If one job is slow, the results of all others that are under way may have to wait for it. */
@@ -221,6 +259,10 @@ final class QueryRun implements JobQueue.Source {
         private final int number;
         private final Set<JobQueue.Connection> tried;
         private JobResult result;
+
+        /** In place of the result; null if a querier did the job. */
+        private CachedResult cached;
+
         private long bytes;
         private Runnable onCancel = () -> {};
 
@@ -277,6 +319,11 @@ final class QueryRun implements JobQueue.Source {
             if (!gone.isEmpty()) {
                 fail(new BlocksGoneException(gone));
                 return;
+            }
+            // The floor only rises, until the run has stopped and forgets it.
+            long floor = floorNanos();
+            if (!stopped) {
+                cache.put(job(), jobResult, floor);
             }
             lock.lock();
             try {
@@ -386,7 +433,9 @@ final class QueryRun implements JobQueue.Source {
                 plan.rampUp().waited();
                 release();
             }
-            merge(Long.MAX_VALUE, merged);
+            do {
+                merge(Long.MAX_VALUE, merged);
+            } while (repeatPruned());
         } finally {
             stop();
             admission.remove(this);
@@ -406,12 +455,51 @@ final class QueryRun implements JobQueue.Source {
                 // There may be room for further results.
                 queue.wakeUp();
             }
-            plan.merge().accept(attempt.job, attempt.result);
+            JobResult result = attempt.result;
+            if (attempt.cached != null) {
+                result = attempt.cached.resultFor(attempt.job().task());
+                query.explanation().cached(attempt.job);
+                if (attempt.cached.floorNanos() != 0) {
+                    pruned.add(attempt);
+                }
+            }
+            plan.merge().accept(attempt.job, result);
             plan.rampUp().merged(attempt.job);
             release();
-            query.explanation().done(attempt.job, attempt.result.work());
+            query.explanation().done(attempt.job, result.work());
             merged.run();
         }
+    }
+
+    /**
+     * Has queriers do the jobs whose cached results lack traces that this search would still take.
+     * That is rare: the traces that raised the floor then are mostly still there.
+     *
+     * @return whether there are any
+     */
+    private boolean repeatPruned() {
+        long floor = plan.floorNanos().getAsLong();
+        List<Attempt> lacking =
+                pruned.stream()
+                        .filter(hit -> Long.compareUnsigned(hit.cached.floorNanos(), floor) > 0)
+                        .filter(hit -> plan.needed().test(hit.job))
+                        .toList();
+        pruned.clear();
+        if (lacking.isEmpty()) {
+            return false;
+        }
+        lock.lock();
+        try {
+            for (Attempt hit : lacking) {
+                again.add(new Attempt(hit.position, hit.job, 1, new HashSet<>()));
+                pending[hit.position.index]++;
+                jobs++;
+            }
+        } finally {
+            lock.unlock();
+        }
+        queue.wakeUp();
+        return true;
     }
 
     /** Lets further jobs begin, if the ramp-up says so. */
@@ -483,7 +571,8 @@ final class QueryRun implements JobQueue.Source {
         finished.remove();
         unmergedBytes -= first.bytes;
         pending[first.position.index] -= first.job.pieces();
-        JobWork done = first.result.work();
+        unmergedHits -= first.cached == null ? 0 : 1;
+        JobWork done = first.cached == null ? first.result.work() : first.cached.work();
         work = work.plus(done);
         unreadable.addAll(done.unreadable());
         if (done.unreadable().isEmpty()) {

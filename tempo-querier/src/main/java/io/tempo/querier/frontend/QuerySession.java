@@ -26,6 +26,7 @@ final class QuerySession implements AutoCloseable {
 
     private final QueryContext query;
     private final SourceOpener opener;
+    private final ResultCache cache;
     private final JobQueue.Admission admission;
     private final AnswerMemory answers;
     private final QueryJournal journal;
@@ -42,11 +43,13 @@ final class QuerySession implements AutoCloseable {
     private QuerySession(
             QueryContext query,
             SourceOpener opener,
+            ResultCache cache,
             JobQueue.Admission admission,
             AnswerMemory answers,
             QueryJournal journal) {
         this.query = query;
         this.opener = opener;
+        this.cache = cache;
         this.admission = admission;
         this.answers = answers;
         this.journal = journal;
@@ -61,12 +64,13 @@ final class QuerySession implements AutoCloseable {
     static QuerySession open(
             QueryContext query,
             SourceOpener opener,
+            ResultCache cache,
             JobQueue queue,
             AnswerMemory answers,
             QueryJournal journal) {
         QuerySession session =
                 new QuerySession(
-                        query, opener, queue.admit(query.tenantName()), answers, journal);
+                        query, opener, cache, queue.admit(query.tenantName()), answers, journal);
         try {
             session.openSources();
             return session;
@@ -139,7 +143,7 @@ final class QuerySession implements AutoCloseable {
     /** Runs jobs until all are done; {@code merged} is called when there was something new. */
     void run(QueryRun.Plan plan, JobQueue queue, Consumer<QueryRun> merged)
             throws InterruptedException {
-        QueryRun run = new QueryRun(plan, queue, query, this::isIncomplete);
+        QueryRun run = new QueryRun(plan, queue, cache, query, this::isIncomplete);
         running = run;
         try {
             run.await(admission, () -> merged.accept(run));

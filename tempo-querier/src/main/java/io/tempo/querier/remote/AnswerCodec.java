@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.jobs.JobDone;
 import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.JobWorkMessage;
@@ -13,6 +14,7 @@ import io.tempo.core.jobs.PlacesAnswer;
 import io.tempo.core.jobs.SpansAnswer;
 import io.tempo.core.jobs.TracesAnswer;
 import io.tempo.core.jobs.ValuesAnswer;
+import io.tempo.core.jobs.Window;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TypedValue;
@@ -54,6 +56,12 @@ final class AnswerCodec {
                                         .addAllUnreadable(work.unreadable())
                                         .addAllGone(
                                                 work.gone().stream().map(UUID::toString).toList()));
+        result.starts()
+                .ifPresent(
+                        starts ->
+                                done.getStartsBuilder()
+                                        .setStartNanos(starts.min())
+                                        .setEndNanos(starts.max()));
         switch (result.answer()) {
             case Answer.Traces traces -> done.setTraces(traces(traces));
             case Answer.Names names -> done.setNames(names(names));
@@ -139,7 +147,12 @@ final class AnswerCodec {
                         work.getRowGroups(),
                         work.getNanos(),
                         work.getUnreadableList(),
-                        work.getGoneList().stream().map(UUID::fromString).toList()));
+                        work.getGoneList().stream().map(UUID::fromString).toList()),
+                done.hasStarts() ? Optional.of(bounds(done.getStarts())) : Optional.empty());
+    }
+
+    private static Bounds bounds(Window window) {
+        return new Bounds(window.getStartNanos(), window.getEndNanos());
     }
 
     /** What a failure of the kind {@code SPLIT} asks for. */

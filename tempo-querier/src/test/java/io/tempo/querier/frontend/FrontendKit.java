@@ -103,6 +103,9 @@ public final class FrontendKit {
             new BlockStore(objects, 1 << 24, 1 << 24, new ColumnCache(1 << 24));
     public final IndexStore indexes = new IndexStore(store, 1 << 24);
     public final BlockList blocks = new BlockList(Clock.systemUTC());
+    /** Keeps nothing unless a test resizes it. */
+    public final ResultCache results = ResultCache.of(blocks, 0);
+
     public final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     public final QueryFrontendConfig config;
     public final JobQueue queue;
@@ -149,6 +152,7 @@ public final class FrontendKit {
                         recent,
                         blocks,
                         indexes,
+                        results,
                         queue,
                         config,
                         Duration.ofMinutes(10),

@@ -66,6 +66,7 @@ final class IndexKit {
                             new RecentSource.InProcess(new FrontendKit.NothingRecent()),
                             list,
                             new IndexStore(own, indexCacheBytes),
+                            ResultCache.of(list, 0),
                             queue,
                             CONFIG,
                             Duration.ZERO,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.Seeds;
 import io.tempo.querier.job.Answer;
@@ -20,6 +21,7 @@ import io.tempo.querier.job.TracePlace;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,6 +109,7 @@ final class QueriesAtOnceTest {
                                     1 + random.nextInt(8),
                                     ATTEMPTS),
                             queue,
+                            ResultCache.of(new BlockList(Clock.systemUTC()), 0),
                             FrontendKit.query(
                                     gone,
                                     fate == Fate.TIMED_OUT ? Duration.ofMillis(20) : Duration.ZERO),

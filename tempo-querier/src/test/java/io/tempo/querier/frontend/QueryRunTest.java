@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.testing.Eventually;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
@@ -17,6 +18,7 @@ import io.tempo.querier.job.Task;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +67,8 @@ final class QueryRunTest {
     }
 
     private CompletableFuture<Void> run(QueryRun.Plan plan, QueryContext query) {
-        QueryRun run = new QueryRun(plan, queue, query, block -> false);
+        ResultCache none = ResultCache.of(new BlockList(Clock.systemUTC()), 0);
+        QueryRun run = new QueryRun(plan, queue, none, query, block -> false);
         return CompletableFuture.runAsync(
                 () -> {
                     try (JobQueue.Admission admission = queue.admit("t")) {

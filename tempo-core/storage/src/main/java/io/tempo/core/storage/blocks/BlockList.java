@@ -16,6 +16,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
 
 /**
  * What this process knows of the blocks of all tenants: what was polled last, and on top of it what
@@ -33,6 +37,7 @@ public final class BlockList {
 
     private final Clock clock;
     private final Map<TenantId, State> tenants = new ConcurrentHashMap<>();
+    private final List<Consumer<TenantId>> removalListeners = new CopyOnWriteArrayList<>();
 
     /** Null while nobody polls: then there is no more than what this process adds. */
     private volatile PollAges ages;
@@ -154,7 +159,7 @@ public final class BlockList {
                         Set.copyOf(removed),
                         List.copyOf(compacted),
                         Set.copyOf(compactedRemoved));
-        tenants.compute(
+        change(
                 tenant,
                 (t, state) -> {
                     State before = state == null ? State.NONE : state;
@@ -177,7 +182,7 @@ public final class BlockList {
      *     to it
      */
     void polled(TenantId tenant, TenantBlocks result, List<String> damaged, Instant asOf) {
-        tenants.compute(
+        change(
                 tenant,
                 (t, state) -> {
                     List<Change> remembered = new ArrayList<>();
@@ -194,6 +199,29 @@ public final class BlockList {
                             new State(apply(result, since), damaged, List.copyOf(remembered));
                     return now.hasBlocks() || !remembered.isEmpty() ? now : null;
                 });
+    }
+
+    /** Tells a listener whenever blocks of a tenant are live no more, before that change returns. */
+    public void onRemoval(Consumer<TenantId> listener) {
+        removalListeners.add(listener);
+    }
+
+    private void change(TenantId tenant, BiFunction<TenantId, State, State> change) {
+        AtomicReference<State> before = new AtomicReference<>();
+        State after =
+                tenants.compute(
+                        tenant,
+                        (t, state) -> {
+                            before.set(state);
+                            return change.apply(t, state);
+                        });
+        if (before.get() == null || removalListeners.isEmpty()) {
+            return;
+        }
+        TenantBlocks now = after == null ? TenantBlocks.NONE : after.blocks;
+        if (!before.get().blocks.live().stream().allMatch(meta -> now.isLive(meta.blockId()))) {
+            removalListeners.forEach(listener -> listener.accept(tenant));
+        }
     }
 
     private static TenantBlocks apply(TenantBlocks base, List<Change> changes) {

@@ -16,19 +16,19 @@ import java.util.function.ToDoubleFunction;
  * tempodb_cache_evictions_total} by role, and their size and its limit in bytes. Caches that share
  * one limit have a role of their own for the requests, and one together for the size.
  */
-final class CacheMetrics {
+public final class CacheMetrics {
 
     /** Of the size of all that is in a {@link ColumnCache}. */
     private static final String COLUMNS = "parquet-columns";
 
     private final MeterRegistry registry;
 
-    CacheMetrics(MeterRegistry registry) {
+    public CacheMetrics(MeterRegistry registry) {
         this.registry = registry;
     }
 
     /** Measures a cache that records statistics and is limited by weight, in bytes. */
-    void bind(String role, Cache<?, ?> cache) {
+    public void bind(String role, Cache<?, ?> cache) {
         requests(role, "hit", cache, c -> c.stats().hitCount());
         requests(role, "miss", cache, c -> c.stats().missCount());
         evictions(role, cache, c -> c.stats().evictionCount());

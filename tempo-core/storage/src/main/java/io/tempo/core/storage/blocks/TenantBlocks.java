@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * The blocks of one tenant at one moment, so that each span is in one live block: a block that
@@ -24,6 +25,9 @@ public final class TenantBlocks {
     private final List<BlockMeta> unmarked;
     private final List<CompactedBlock> compacted;
     private final Set<UUID> replaced;
+
+    /** Null until it is needed. */
+    private volatile Set<UUID> liveIds;
 
     /**
      * Blocks as they are marked.
@@ -71,6 +75,16 @@ public final class TenantBlocks {
      */
     public boolean isReplaced(UUID block) {
         return replaced.contains(block);
+    }
+
+    /** Whether a block is among those that are {@link #live}. */
+    public boolean isLive(UUID block) {
+        Set<UUID> ids = liveIds;
+        if (ids == null) {
+            ids = live.stream().map(BlockMeta::blockId).collect(Collectors.toUnmodifiableSet());
+            liveIds = ids;
+        }
+        return ids.contains(block);
     }
 
     public boolean isEmpty() {

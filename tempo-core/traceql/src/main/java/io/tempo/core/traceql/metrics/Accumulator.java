@@ -46,5 +46,5 @@ abstract sealed class Accumulator permits Counts, Extremes, Sums, Buckets, Sketc
     abstract void write(int group, CodedOutputStream out) throws IOException;
 
     /** Reads what {@link #write} wrote into an empty group. */
-    abstract void read(int group, CodedInputStream in) throws IOException;
+    abstract void read(int group, CodedInputStream in, AxisShift shift) throws IOException;
 }

@@ -109,11 +109,11 @@ final class Buckets extends Accumulator {
     }
 
     @Override
-    void read(int group, CodedInputStream in) throws IOException {
+    void read(int group, CodedInputStream in, AxisShift shift) throws IOException {
         long present = in.readFixed64();
         for (int e = 0; e < COUNT; e++) {
             if ((present >>> e & 1) != 0) {
-                grid.read(newRow(group, e), in);
+                grid.read(newRow(group, e), in, shift);
             }
         }
     }

@@ -23,8 +23,8 @@ import java.util.function.BooleanSupplier;
 /**
  * How often each value of each attribute occurs in the selection and in the baseline of {@code
  * compare}. Of values that are too many, the most frequent ones are kept; how often the attribute
- * occurs at all is exact. Likewise, of attributes that are too many or take too much memory the most
- * frequent ones are kept, and long values are shortened; {@link #warnings} reports both.
+ * occurs at all is exact. Likewise, of attributes that are too many or take too much memory the
+ * most frequent ones are kept, and long values are shortened; {@link #warnings} reports both.
  */
 final class ComparedSeries extends UnitSeries {
 
@@ -205,7 +205,8 @@ final class ComparedSeries extends UnitSeries {
             return;
         }
         List<Occurrences> ranked = byFrequency();
-        while (ranked.size() > MAX_ATTRIBUTES || (ranked.size() > 1 && bytes > memory.share() / 2)) {
+        while (ranked.size() > MAX_ATTRIBUTES
+                || (ranked.size() > 1 && bytes > memory.share() / 2)) {
             Occurrences rarest = ranked.removeLast();
             attributes.remove(rarest.name);
             size -= 1 + rarest.values.size();
@@ -306,7 +307,9 @@ final class ComparedSeries extends UnitSeries {
                             boolean rare = !keep.contains(entry.getKey());
                             if (rare) {
                                 size--;
-                                reserve(occurrences, -memoryBytes(entry.getKey(), entry.getValue()));
+                                reserve(
+                                        occurrences,
+                                        -memoryBytes(entry.getKey(), entry.getValue()));
                             }
                             return rare;
                         });
@@ -365,11 +368,7 @@ final class ComparedSeries extends UnitSeries {
 
     /** Adds a series, unless it counts nothing. */
     private void add(
-            List<PointSeries> series,
-            String type,
-            String name,
-            AnyValue value,
-            double[] counts) {
+            List<PointSeries> series, String type, String name, AnyValue value, double[] counts) {
         boolean any = false;
         for (double count : counts) {
             any |= count != 0;
@@ -407,7 +406,7 @@ final class ComparedSeries extends UnitSeries {
     }
 
     @Override
-    void read(CodedInputStream in, SeriesEncoding encoding) throws IOException {
+    void read(CodedInputStream in, SeriesEncoding encoding, AxisShift shift) throws IOException {
         if (encoding != SeriesEncoding.V1) {
             hasShortenedValues = in.readBool();
             hasDroppedAttributes = in.readBool();

@@ -50,7 +50,7 @@ final class Counts extends Accumulator {
     }
 
     @Override
-    void read(int group, CodedInputStream in) throws IOException {
-        grid.read(group, in);
+    void read(int group, CodedInputStream in, AxisShift shift) throws IOException {
+        grid.read(group, in, shift);
     }
 }

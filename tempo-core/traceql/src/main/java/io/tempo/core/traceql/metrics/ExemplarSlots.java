@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.metrics;
 
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.Divisor;
 import io.tempo.core.model.TraceId;
 
@@ -10,7 +11,8 @@ import io.tempo.core.model.TraceId;
  * <p>A short axis is cut into equal slots of two exemplars. On a long one the slots are
  * <em>aligned</em>: they consist of whole quarters of an hour and have one exemplar, the winning
  * trace's earliest span there. A rollup can then reproduce the choice from one span per group and
- * quarter. Immutable.
+ * quarter. Slots are mostly <em>anchored</em> at multiples of their length, so they stay in place
+ * when a dashboard's range moves on, and cached results remain valid. Immutable.
  */
 public final class ExemplarSlots {
 
@@ -20,7 +22,12 @@ public final class ExemplarSlots {
     /** Shorter axes would have too few exemplars if their slots were aligned. */
     private static final int FEWEST_QUARTERS = 24;
 
+    /** With fewer exemplars, the slot that anchoring costs would be missed. */
+    private static final int FEWEST_ANCHORED = 16;
+
     private final long startNanos;
+    private final long originNanos;
+    private final long lengthNanos;
     private final Divisor slotNanos;
     private final int count;
     private final boolean aligned;
@@ -33,18 +40,20 @@ public final class ExemplarSlots {
     ExemplarSlots(TimeAxis axis, int budget) {
         long nanos = axis.endNanos() - axis.startNanos();
         aligned = budget > 0 && nanos / QUARTER_NANOS >= Math.max(FEWEST_QUARTERS, budget / 4);
+        boolean anchored = budget >= FEWEST_ANCHORED;
+        // The first and the last of anchored slots are partial, so together they take two places.
+        int spare = anchored ? 1 : 0;
         if (aligned) {
+            long quarters = Math.ceilDiv(nanos, QUARTER_NANOS);
+            lengthNanos = Math.ceilDiv(quarters, budget - spare) * QUARTER_NANOS;
             startNanos = Math.ceilDiv(axis.startNanos(), QUARTER_NANOS) * QUARTER_NANOS;
-            long quarters = Math.ceilDiv(axis.endNanos() - startNanos, QUARTER_NANOS);
-            long each = Math.ceilDiv(quarters, budget);
-            slotNanos = new Divisor(each * QUARTER_NANOS);
-            count = (int) Math.ceilDiv(quarters, each);
         } else {
-            int slots = (int) Math.min(Math.max(1, budget / 2), nanos);
+            lengthNanos = Math.ceilDiv(nanos, Math.max(1, budget / 2) - spare);
             startNanos = axis.startNanos();
-            slotNanos = new Divisor((nanos - 1) / slots + 1);
-            count = budget == 0 ? 0 : slots;
         }
+        originNanos = anchored ? startNanos - startNanos % lengthNanos : startNanos;
+        slotNanos = new Divisor(lengthNanos);
+        count = budget == 0 ? 0 : (int) Math.ceilDiv(axis.endNanos() - originNanos, lengthNanos);
     }
 
     /** The number of slots; 0 if no exemplars are wanted. */
@@ -59,7 +68,16 @@ public final class ExemplarSlots {
 
     /** The slot of a time on the axis; -1 before the first aligned slot. */
     public int slot(long nanos) {
-        return nanos <= startNanos ? -1 : (int) slotNanos.divide(nanos - startNanos - 1);
+        return nanos <= startNanos ? -1 : (int) slotNanos.divide(nanos - originNanos - 1);
+    }
+
+    /** Whether two times of a range share a slot here exactly if they do in other slots. */
+    boolean dividesLike(ExemplarSlots other, Bounds times) {
+        return count == 0
+                || (aligned == other.aligned
+                        && lengthNanos == other.lengthNanos
+                        && (originNanos - other.originNanos) % lengthNanos == 0
+                        && times.min() > Math.max(startNanos, other.startNanos));
     }
 
     /**

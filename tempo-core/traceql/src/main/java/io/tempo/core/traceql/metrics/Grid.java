@@ -70,15 +70,15 @@ final class Grid {
         return Arrays.copyOfRange(cells, start(row), start(row) + intervals);
     }
 
-    private SparseRow sparse() {
-        if (sparse == null) {
-            sparse = new SparseRow(intervals);
+    private SparseRow sparse(int width) {
+        if (sparse == null || sparse.cells.length != width) {
+            sparse = new SparseRow(width);
         }
         return sparse;
     }
 
     void write(int row, CodedOutputStream out) throws IOException {
-        SparseRow filled = sparse();
+        SparseRow filled = sparse(intervals);
         if (empty == 0) {
             filled.setNonZero(cells, start(row));
         } else {
@@ -88,9 +88,11 @@ final class Grid {
     }
 
     /** Reads what {@link #write} wrote into an empty row. */
-    void read(int row, CodedInputStream in) throws IOException {
-        SparseRow filled = sparse();
+    void read(int row, CodedInputStream in, AxisShift shift) throws IOException {
+        SparseRow filled = sparse(shift.from());
         filled.read(in);
-        filled.copyTo(cells, start(row));
+        for (int i = 0; i < filled.size; i++) {
+            cells[start(row) + shift.apply(filled.cells[i])] = filled.values[i];
+        }
     }
 }

@@ -161,7 +161,7 @@ final class GroupedSeries extends UnitSeries {
     }
 
     @Override
-    void read(CodedInputStream in, SeriesEncoding encoding) throws IOException {
+    void read(CodedInputStream in, SeriesEncoding encoding, AxisShift shift) throws IOException {
         int count = Encoded.count(in);
         for (int g = 0; g < count; g++) {
             SeriesKey key = SeriesKey.read(in, function.by().size());
@@ -172,7 +172,7 @@ final class GroupedSeries extends UnitSeries {
             if (encoding == SeriesEncoding.V1 && accumulator instanceof Sketches sketches) {
                 sketches.readHistogram(group(key), in);
             } else {
-                accumulator.read(group(key), in);
+                accumulator.read(group(key), in, shift);
             }
         }
         int candidates = Encoded.count(in);

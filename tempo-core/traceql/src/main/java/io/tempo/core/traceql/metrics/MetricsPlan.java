@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.metrics;
 
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.Hints;
@@ -143,13 +144,27 @@ public final class MetricsPlan {
     }
 
     /** Differs, nearly always, for plans whose partial results cannot be added up. */
-    long fingerprint() {
+    long fingerprint(TimeAxis axis) {
         long hash = body.text().hashCode();
-        TimeAxis axis = request.axis();
         for (long part : new long[] {axis.startNanos(), axis.endNanos(), axis.stepNanos()}) {
             hash = hash * 31 + part;
         }
         return hash;
+    }
+
+    /**
+     * Whether tables contribute the same to this plan as they did to the same query on another
+     * axis, which has the same step unless the query is an instant query.
+     *
+     * @param starts holds the start times of all their traces and spans, and lies within both axes
+     */
+    public boolean canReuse(TimeAxis other, Bounds starts) {
+        TimeAxis own = request.axis();
+        boolean sameEdges =
+                request.instant() || (own.startNanos() - other.startNanos()) % own.stepNanos() == 0;
+        return sameEdges
+                && request.encoding() == SeriesEncoding.LATEST
+                && units.stream().allMatch(unit -> unit.canReuse(other, starts));
     }
 
     /**

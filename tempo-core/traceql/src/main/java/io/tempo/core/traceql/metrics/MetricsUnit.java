@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.metrics;
 
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -95,6 +96,15 @@ record MetricsUnit(
             columns.add(TableColumn.Derived.TRACE_IDS);
         }
         return columns;
+    }
+
+    /** As {@link MetricsPlan#canReuse}. */
+    boolean canReuse(TimeAxis other, Bounds starts) {
+        // Adaptive sampling follows the number of intervals; compare() has its own encoding.
+        return function instanceof MetricsFunction.OverTime
+                && (sampling.every() > 0 || other.intervals() == axis().intervals())
+                && new ExemplarSlots(axis(), exemplars)
+                        .dividesLike(new ExemplarSlots(other, exemplars), starts);
     }
 
     /** Nothing, to add to. */

@@ -92,7 +92,7 @@ public final class PartialSeries {
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
             out.write((byte) plan.request().encoding().number());
-            out.writeFixed64NoTag(plan.fingerprint());
+            out.writeFixed64NoTag(plan.fingerprint(plan.request().axis()));
             for (UnitSeries unit : units) {
                 unit.write(out);
             }
@@ -111,6 +111,16 @@ public final class PartialSeries {
      * @throws SeriesLimitException if the series need more memory than is allowed
      */
     public static PartialSeries fromBytes(MetricsPlan plan, byte[] bytes) {
+        return fromBytes(plan, bytes, plan.request().axis());
+    }
+
+    /**
+     * Likewise, of series that were computed for another axis.
+     *
+     * @param axis one that the plan {@linkplain MetricsPlan#canReuse can reuse}
+     */
+    public static PartialSeries fromBytes(MetricsPlan plan, byte[] bytes, TimeAxis axis) {
+        AxisShift shift = AxisShift.of(axis, plan.request().axis(), plan.request().instant());
         PartialSeries series = new PartialSeries(plan);
         try {
             CodedInputStream in = CodedInputStream.newInstance(bytes);
@@ -120,11 +130,11 @@ public final class PartialSeries {
             if (number < 1 || number > newest) {
                 throw new IOException("encoding " + number + ", expected 1 to " + newest);
             }
-            if (in.readFixed64() != plan.fingerprint()) {
+            if (in.readFixed64() != plan.fingerprint(axis)) {
                 throw new IOException("they belong to another query");
             }
             for (UnitSeries unit : series.units) {
-                unit.read(in, SeriesEncoding.upTo(number));
+                unit.read(in, SeriesEncoding.upTo(number), shift);
             }
             if (!in.isAtEnd()) {
                 throw new IOException(in.getBytesUntilLimit() + " bytes too many");

@@ -220,19 +220,17 @@ final class Sketches extends Accumulator {
     }
 
     @Override
-    void read(int group, CodedInputStream in) throws IOException {
+    void read(int group, CodedInputStream in, AxisShift shift) throws IOException {
         int theirScale = in.readUInt32();
         if (theirScale < 0 || theirScale > SketchKeys.FINEST_SCALE) {
             throw new IOException("quantile sketches of scale " + theirScale);
         }
         hasHistograms |= in.readBool();
         for (int i = in.readUInt32(); i != 0; i = in.readUInt32()) {
-            if (i < 0 || i > intervals) {
-                throw new IOException("a sketch of interval " + i + " of " + intervals);
-            }
+            int interval = shift.apply(i - 1);
             byte[] sketch = in.readByteArray();
             Sketch.check(sketch, theirScale);
-            add(group * intervals + i - 1, sketch, theirScale);
+            add(group * intervals + interval, sketch, theirScale);
         }
     }
 

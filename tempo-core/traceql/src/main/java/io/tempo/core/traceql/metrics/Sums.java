@@ -103,9 +103,9 @@ final class Sums extends Accumulator {
     }
 
     @Override
-    void read(int group, CodedInputStream in) throws IOException {
-        sums.read(group, in);
-        lost.read(group, in);
-        weights.read(group, in);
+    void read(int group, CodedInputStream in, AxisShift shift) throws IOException {
+        sums.read(group, in, shift);
+        lost.read(group, in, shift);
+        weights.read(group, in, shift);
     }
 }

@@ -1,0 +1,115 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.traceql.metrics.PartialSeries;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.Task;
+
+import java.util.List;
+import java.util.Optional;
+
+/** The result of a job, and for which tasks with the same key it holds. Immutable. */
+final class CachedResult {
+
+    private static final int TEXT_OVERHEAD_BYTES = 80;
+
+    private final long startNanos;
+    private final long endNanos;
+    private final Optional<Bounds> starts;
+    private final long floorNanos;
+    private final JobWork work;
+    private final Content content;
+
+    private sealed interface Content {}
+
+    /** An answer that merging does not change. */
+    private record Shared(Answer answer) implements Content {}
+
+    /**
+     * Series are encoded: that leaves out the empty intervals, and lets them move to a new axis.
+     */
+    // The array is never compared, and never changed.
+    @SuppressWarnings("ArrayRecordComponent")
+    private record EncodedSeries(byte[] bytes, TimeAxis axis) implements Content {}
+
+    /**
+     * Keeps a result that has not been merged yet.
+     *
+     * @param floorNanos the highest {@link io.tempo.querier.job.JobControl#floorNanos} of its job
+     */
+    CachedResult(Task.OfTables<?> task, JobResult result, long floorNanos) {
+        this.startNanos = task.startNanos();
+        this.endNanos = task.endNanos();
+        this.starts = result.starts();
+        this.floorNanos = floorNanos;
+        JobWork done = result.work();
+        this.work = new JobWork(done.traces(), done.spans(), 0, done.rowGroups(), 0, List.of());
+        this.content =
+                task instanceof SeriesTask series
+                        ? new EncodedSeries(
+                                series.answerOf(result).series().toBytes(),
+                                series.plan().request().axis())
+                        : new Shared(result.answer());
+    }
+
+    /** Whether a task has the same window, or both windows hold all of the job's data. */
+    boolean holdsFor(Task.OfTables<?> task) {
+        if (task.startNanos() == startNanos && task.endNanos() == endNanos) {
+            return true;
+        }
+        // A metrics query leaves out the first nanosecond of its window.
+        long from = Math.max(startNanos, task.startNanos()) + 1;
+        long to = Math.min(endNanos, task.endNanos());
+        if (starts.isEmpty() || !starts.get().isWithin(from, to)) {
+            return false;
+        }
+        return !(content instanceof EncodedSeries series)
+                || ((SeriesTask) task).plan().canReuse(series.axis, starts.get());
+    }
+
+    /** A search's answer may lack traces that rank below this; 0 if it lacks none. */
+    long floorNanos() {
+        return floorNanos;
+    }
+
+    /** What the answer covers; it takes no bytes and no time. */
+    JobWork work() {
+        return work;
+    }
+
+    /** The result for a task that it {@linkplain #holdsFor holds for}. */
+    JobResult resultFor(Task<?> task) {
+        Answer answer =
+                switch (content) {
+                    case Shared shared -> shared.answer;
+                    case EncodedSeries series ->
+                            new Answer.Series(
+                                    PartialSeries.fromBytes(
+                                            ((SeriesTask) task).plan(), series.bytes, series.axis));
+                };
+        return new JobResult(answer, work, starts);
+    }
+
+    /** Heap bytes of the answer, roughly. */
+    long memoryBytes() {
+        return switch (content) {
+            case EncodedSeries series -> series.bytes.length;
+            case Shared(Answer.Names names) ->
+                    names.names().values().stream()
+                            .flatMap(List::stream)
+                            .mapToLong(CachedResult::bytes)
+                            .sum();
+            case Shared(Answer.Values values) ->
+                    values.values().stream().mapToLong(value -> bytes(value.value())).sum();
+            case Shared shared -> shared.answer.memoryBytes();
+        };
+    }
+
+    private static long bytes(String text) {
+        return TEXT_OVERHEAD_BYTES + (long) Character.BYTES * text.length();
+    }
+}

@@ -1,0 +1,182 @@
+package io.tempo.querier.frontend;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.stats.ConcurrentStatsCounter;
+import com.github.benmanes.caffeine.cache.stats.StatsCounter;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.CacheMetrics;
+import io.tempo.core.storage.blocks.TenantBlocks;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.Task;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The results of scans of stored blocks, within a number of bytes. Blocks never change, so a query
+ * that is repeated, also with a window that has moved on, scans only new blocks and those at the
+ * window's edges. Thread-safe.
+ *
+ * <p>It has results of live blocks only: they are removed before a change of the block list
+ * returns. A redaction waits until every frontend has seen that change, so none of its traces stay
+ * here.
+ */
+public final class ResultCache {
+
+    /** Of a key, an entry and the cache's node, without the answer, the question and the blocks. */
+    private static final int ENTRY_BYTES = 500;
+
+    private static final int BLOCK_BYTES = 40;
+
+    /** A result that takes more than this part of the cache is not kept. */
+    private static final int MAX_ENTRY_PART = 8;
+
+    private final BlockList blocks;
+    private final StatsCounter stats = new ConcurrentStatsCounter();
+    private final Cache<Key, Entry> entries;
+    private volatile long maxBytes;
+
+    /** A question, and where a job's data begins. */
+    private record Key(TenantId tenant, Object question, UUID block, int rowGroup) {}
+
+    /**
+     * The data of a job.
+     *
+     * @param toRowGroup the one after the last; 0 for several blocks, which are read whole
+     */
+    private record Data(List<UUID> blocks, int fromRowGroup, int toRowGroup) {
+
+        static Data of(Scope scope) {
+            return scope instanceof Scope.StoredBlock(BlockMeta meta, int from, int to)
+                    ? new Data(List.of(meta.blockId()), from, to)
+                    : new Data(ids(((Scope.Places) scope).blocks()), 0, 0);
+        }
+
+        Key key(TenantId tenant, Task.OfTables<?> task) {
+            return new Key(tenant, task.key(), blocks.getFirst(), fromRowGroup);
+        }
+    }
+
+    private record Entry(Data data, CachedResult result, int bytes) {}
+
+    private ResultCache(BlockList blocks, long maxBytes) {
+        this.blocks = blocks;
+        this.maxBytes = maxBytes;
+        this.entries =
+                Caffeine.newBuilder()
+                        .maximumWeight(maxBytes)
+                        .weigher((Key _, Entry entry) -> entry.bytes)
+                        .recordStats(() -> stats)
+                        .executor(Runnable::run)
+                        .build();
+    }
+
+    /**
+     * A cache for the blocks of a list.
+     *
+     * @param maxBytes 0 keeps nothing
+     */
+    public static ResultCache of(BlockList blocks, long maxBytes) {
+        ResultCache cache = new ResultCache(blocks, maxBytes);
+        blocks.onRemoval(cache::removeDeadBlocks);
+        return cache;
+    }
+
+    /** Sets the limit, and evicts what exceeds it. */
+    public void resize(long bytes) {
+        maxBytes = bytes;
+        entries.policy().eviction().orElseThrow().setMaximum(bytes);
+    }
+
+    /** Measures it under the role that Tempo's cache of search jobs has. */
+    public void bindMetrics(MeterRegistry registry) {
+        new CacheMetrics(registry).bind("frontend-search", entries);
+    }
+
+    /** The result of a job, if it is known. */
+    Optional<CachedResult> get(Job job) {
+        if (!(job.task() instanceof Task.OfTables<?> task) || !isCached(task, job.scope())) {
+            return Optional.empty();
+        }
+        Data data = Data.of(job.scope());
+        Entry entry = entries.asMap().get(data.key(job.tenant(), task));
+        if (entry == null || !entry.data.equals(data) || !entry.result.holdsFor(task)) {
+            stats.recordMisses(1);
+            return Optional.empty();
+        }
+        stats.recordHits(1);
+        return Optional.of(entry.result);
+    }
+
+    /**
+     * How many of some blocks, from the first on, a known result covers; 0 if there is none. They
+     * should share a job again, however the planner would group them now.
+     */
+    int blocksOfResult(TenantId tenant, Task.OfTables<?> task, List<BlockMeta> candidates) {
+        Key key = new Key(tenant, task.key(), candidates.getFirst().blockId(), 0);
+        Entry entry = task.usesIndex() ? entries.asMap().get(key) : null;
+        if (entry == null || !entry.result.holdsFor(task)) {
+            return 0;
+        }
+        int count = Math.min(entry.data.blocks.size(), candidates.size());
+        return entry.data.blocks.equals(ids(candidates.subList(0, count))) ? count : 0;
+    }
+
+    /** Keeps a result if it is complete; the arguments are as for {@link CachedResult}. */
+    void put(Job job, JobResult result, long floorNanos) {
+        if (!(job.task() instanceof Task.OfTables<?> task)
+                || !isCached(task, job.scope())
+                || !result.work().unreadable().isEmpty()) {
+            return;
+        }
+        Data data = Data.of(job.scope());
+        Key key = data.key(job.tenant(), task);
+        CachedResult cached = new CachedResult(task, result, floorNanos);
+        long bytes =
+                ENTRY_BYTES
+                        + key.question.toString().length()
+                        + (long) BLOCK_BYTES * data.blocks.size()
+                        + cached.memoryBytes();
+        if (bytes > Math.min(Integer.MAX_VALUE, maxBytes / MAX_ENTRY_PART)) {
+            return;
+        }
+        Entry entry = new Entry(data, cached, (int) bytes);
+        entries.put(key, entry);
+        // Checked afterwards: a removal either finds the entry, or has changed the list by now.
+        if (!isLive(entry, blocks.blocks(job.tenant()))) {
+            entries.asMap().remove(key, entry);
+        }
+    }
+
+    private boolean isCached(Task.OfTables<?> task, Scope scope) {
+        return maxBytes > 0 && task.usesIndex() && scope.isStored();
+    }
+
+    private void removeDeadBlocks(TenantId tenant) {
+        TenantBlocks listed = blocks.blocks(tenant);
+        entries.asMap()
+                .entrySet()
+                .removeIf(e -> e.getKey().tenant.equals(tenant) && !isLive(e.getValue(), listed));
+    }
+
+    private static boolean isLive(Entry entry, TenantBlocks listed) {
+        return entry.data.blocks.stream().allMatch(listed::isLive);
+    }
+
+    private static List<UUID> ids(List<BlockMeta> metas) {
+        return metas.stream().map(BlockMeta::blockId).toList();
+    }
+
+    /** The blocks of which it has results. */
+    List<UUID> blocks() {
+        return entries.asMap().values().stream().flatMap(e -> e.data.blocks.stream()).toList();
+    }
+}
