@@ -21,7 +21,7 @@ final class ChangedDefaults {
      */
     static List<String> in(YamlTree file, boolean isOld) {
         List<String> warnings = new ArrayList<>();
-        if (file.get(RECEIVERS) instanceof YamlTree receivers) {
+        if (file.get(RECEIVERS) instanceof YamlTree receivers && !receivers.entries.isEmpty()) {
             var distributor = (SchemaNode.Block) Schema.ROOT.child("distributor");
             endpoints(
                     receivers,
