@@ -1,7 +1,8 @@
 import { useEffect, useRef } from 'preact/hooks';
 
+import { interpret } from '../../api/text';
 import { later } from '../../parts/later';
-import { traceIdIn } from '../../query/conditions';
+import { rangeOf } from '../../state/range';
 import { currentSettings, prefer, useSettings, type Settings } from '../../state/settings';
 import { linkTo, show, useView } from '../../state/url';
 import { Search } from '../search/Search';
@@ -55,11 +56,12 @@ export function Page() {
   const wanted = view.p === 'explore' && view.tab === 'explain' ? 'changes' : view.p;
   const page = wanted && (wanted === 'trace' || VIEWS[wanted]) ? wanted : 'search';
   const Shown = VIEWS[page] ?? Search;
-  const open = (event: SubmitEvent) => {
+  const open = async (event: SubmitEvent) => {
     event.preventDefault();
     const field = (event.currentTarget as HTMLFormElement).elements.namedItem('id') as HTMLInputElement;
     const typed = field.value.trim();
-    const id = /^[0-9a-f]{1,32}$/i.test(typed) ? typed : traceIdIn(typed);
+    const digits = /^[0-9a-f]{1,32}$/i.test(typed) ? typed : undefined;
+    const id = digits ?? (await interpret(typed, rangeOf(view)).catch(() => undefined))?.traceID;
     field.setCustomValidity(id ? '' : 'A trace id has up to 32 digits from 0 to 9 and a to f.');
     if (field.reportValidity() && id) {
       field.value = '';

@@ -4,6 +4,7 @@ import { ApiError } from '../../api/client';
 import { visible } from '../../api/values';
 import { count, signed } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
+import { spansWith } from '../../query/words';
 import { useAnswer } from '../../state/answer';
 import { currentSettings } from '../../state/settings';
 import { change, currentView, linkTo, useView } from '../../state/url';
@@ -63,6 +64,9 @@ export function TraceView() {
       </p>
       <a class="button" href={linkTo({})}>
         Show the newest traces
+      </a>{' '}
+      <a class="button" href={linkTo({ q: spansWith(id ?? '') })}>
+        Search all fields for it
       </a>
     </div>
   ) : (

@@ -14,11 +14,13 @@ final class LoggedRecords extends InputStream {
     private static final Pattern JSON_START =
             Pattern.compile("(\\xEF\\xBB\\xBF)?\\s*(\\z|\\{|\\[\\s*(\\z|[\\[\\]{]))|[\\xFE\\xFF]");
     private static final Pattern RECORD_START =
-            Pattern.compile("\\[?\\{\"(resourceSpans\":|resource\":\\{|traceId\":)");
+            Pattern.compile("\\[?\\{\"(resourceSpans\":|resource\": ?\\{|traceId\":)");
     private static final int LOOK_AHEAD_BYTES = 20;
 
     private final InputStream log;
     private boolean inRecord;
+    private boolean hasText;
+    private long skippedLines;
 
     /**
      * Filters a log.
@@ -34,14 +36,24 @@ final class LoggedRecords extends InputStream {
         return !JSON_START.matcher(new String(start, StandardCharsets.ISO_8859_1)).lookingAt();
     }
 
+    /** The lines so far that have text but no record. */
+    long skippedLines() {
+        return skippedLines;
+    }
+
     @Override
     public int read() throws IOException {
         int next = log.read();
         while (!inRecord && next >= 0 && next != '\n') {
+            hasText |= next > ' ';
             inRecord = (next == '{' || next == '[') && startsRecord((char) next);
             next = inRecord ? next : log.read();
         }
-        inRecord &= next != '\n';
+        if (next < 0 || next == '\n') {
+            skippedLines += hasText && !inRecord ? 1 : 0;
+            hasText = false;
+            inRecord = false;
+        }
         return next;
     }
 

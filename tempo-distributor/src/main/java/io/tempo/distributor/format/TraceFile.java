@@ -132,14 +132,17 @@ public final class TraceFile {
 
     private void content(InputStream in) throws IOException, RequestException {
         byte[] start = peek(in);
-        boolean isProtobuf = isProtobuf(start);
-        InputStream records =
-                !isProtobuf && LoggedRecords.isLog(start) ? buffered(new LoggedRecords(in)) : in;
         exhausted = false;
-        if (isProtobuf) {
-            protobuf(records);
+        if (isProtobuf(start)) {
+            protobuf(in);
+        } else if (LoggedRecords.isLog(start)) {
+            LoggedRecords log = new LoggedRecords(in);
+            json(new JsonFields("JSON", buffered(log)));
+            if (log.skippedLines() > 0) {
+                warnings.add("read as a log; lines without spans: " + log.skippedLines());
+            }
         } else {
-            json(new JsonFields("JSON", records));
+            json(new JsonFields("JSON", in));
         }
     }
 

@@ -131,11 +131,12 @@ class TraceFileTest {
 
     @Test
     void recordsAreFoundInALog() throws Exception {
-        assertHasTheSpan(
-                utf8(
-                        "[main] INFO started with {\"port\": 80}\r\n[otel.javaagent] INFO - "
-                                + RESOURCE_SPANS
-                                + "\r\nstopped"));
+        String log =
+                "[main] INFO started with {\"port\": 80}\r\n\r\n[otel.javaagent] INFO - "
+                        + RESOURCE_SPANS
+                        + "\r\nstopped";
+        assertThat(read(utf8(log))).containsExactly("read as a log; lines without spans: 2");
+        assertThat(spans).hasSize(1);
         assertHasTheSpan(utf8("2026-01-31 10:00:00 INFO brave.Tracer " + ZIPKIN));
     }
 
