@@ -120,7 +120,11 @@ public final class Querier implements JobRunner {
         int rowGroups = Math.min(stored.toRowGroup(), block.rowGroupCount());
         for (int g = stored.fromRowGroup(); g < rowGroups; g++) {
             int rowGroup = g;
-            run.scan(gate -> block.table(rowGroup, gate));
+            int from = stored.stripes().fromRow(block.rows(g));
+            int to = stored.stripes().toRow(block.rows(g));
+            if (from < to) {
+                run.scan(gate -> block.table(rowGroup, from, to, gate));
+            }
         }
     }
 

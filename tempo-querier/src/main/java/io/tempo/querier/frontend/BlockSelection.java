@@ -6,6 +6,7 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.IndexSearch.Window;
+import io.tempo.core.index.search.Stripes;
 import io.tempo.querier.frontend.IndexedBlocks.Block;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.Scope;
@@ -13,6 +14,7 @@ import io.tempo.querier.job.Scope;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +30,12 @@ final class BlockSelection {
     static final String UNUSABLE = "the index is missing, damaged or stale";
 
     private static final String MAY_MATCH = "the index cannot answer or exclude it";
+
+    /** Where more row groups of a file match, the condition is no search for a rare value. */
+    private static final int MAX_STRIPED_ROW_GROUPS = 64;
+
+    /** More rows than these take less time in whole columns. */
+    private static final int MAX_STRIPES = Stripes.COUNT / 3;
 
     private final QueryContext query;
     private final IndexStore indexes;
@@ -46,8 +54,15 @@ final class BlockSelection {
         /** Null for all, where there is no index. */
         BitSet rowGroups;
 
+        /** By row group, of those that need not be read whole. */
+        final Map<Integer, Stripes> stripes = new HashMap<>();
+
         int rowGroupCount;
         long endNanos = Long.MAX_VALUE;
+
+        Stripes stripesOf(int rowGroup) {
+            return stripes.getOrDefault(rowGroup, Stripes.ALL);
+        }
 
         boolean isScanned() {
             return rowGroups == null || !rowGroups.isEmpty();
@@ -136,6 +151,35 @@ final class BlockSelection {
     }
 
     /**
+     * After {@link #exclude}, whose pages this needs, finds the stripes where a condition holds.
+     */
+    void findStripes(Condition condition) throws InterruptedException {
+        IdentityHashMap<IndexedBlocks, BitSet> left = new IdentityHashMap<>();
+        indexed().forEach(each -> left.put(each, rowGroups(each)));
+        left.values().removeIf(rowGroups -> rowGroups.cardinality() > MAX_STRIPED_ROW_GROUPS);
+        List<IndexedBlocks> files = List.copyOf(left.keySet());
+        List<Optional<Map<Integer, Stripes>>> found =
+                read(
+                        files,
+                        each -> new IndexSearch(each.file()).stripes(left.get(each), condition));
+        for (int i = 0; i < files.size(); i++) {
+            IndexedBlocks each = files.get(i);
+            found.get(i).orElse(Map.of()).forEach((g, stripes) -> keepStripes(each, g, stripes));
+        }
+    }
+
+    private void keepStripes(IndexedBlocks file, int rowGroup, Stripes stripes) {
+        for (Block block : file.blocks()) {
+            IndexFile.Member member = file.member(block);
+            if (stripes.to() - stripes.from() <= MAX_STRIPES
+                    && rowGroup >= member.firstRowGroup()
+                    && rowGroup < member.endRowGroup()) {
+                choices.get(block.meta()).stripes.put(rowGroup - member.firstRowGroup(), stripes);
+            }
+        }
+    }
+
+    /**
      * Takes away row groups.
      *
      * @param answeredBy the part of the index that answers for them; null if they have no answer
@@ -214,19 +258,51 @@ final class BlockSelection {
         return choices.values().stream().anyMatch(choice -> choice.answeredBy != null);
     }
 
-    /** Jobs for those row groups of a job that are left. */
+    /** Jobs for those row groups and stripes of a job that are left. */
     List<PlannedJob> cut(PlannedJob planned) {
-        if (!(planned.job().scope() instanceof Scope.StoredBlock(BlockMeta meta, int from, int to))
-                || !choices.containsKey(meta)
-                || choices.get(meta).rowGroups == null) {
-            return List.of(planned);
-        }
-        BitSet left = choices.get(meta).rowGroups;
+        return switch (planned.job().scope()) {
+            case Scope.StoredBlock stored when isIndexed(stored.meta()) -> cut(planned, stored);
+            case Scope.Places places when places.blocks().stream().anyMatch(this::hasStripes) ->
+                    places.blocks().stream()
+                            .flatMap(meta -> cut(alone(planned.job(), meta)).stream())
+                            .toList();
+            default -> List.of(planned);
+        };
+    }
+
+    private boolean isIndexed(BlockMeta meta) {
+        return choices.containsKey(meta) && choices.get(meta).rowGroups != null;
+    }
+
+    private boolean hasStripes(BlockMeta meta) {
+        return isIndexed(meta) && !choices.get(meta).stripes.isEmpty();
+    }
+
+    /** The job for one of the blocks that share a job; each has one row group. */
+    private static PlannedJob alone(Job shared, BlockMeta meta) {
+        return new PlannedJob(
+                new Job(shared.tenant(), shared.task(), new Scope.StoredBlock(meta, 0, 1)),
+                meta.blockId().toString(),
+                0,
+                meta.startNanos(),
+                meta.endNanos(),
+                meta.size());
+    }
+
+    private List<PlannedJob> cut(PlannedJob planned, Scope.StoredBlock all) {
+        Choice choice = choices.get(all.meta());
+        long rowGroupBytes = planned.bytes() / (all.toRowGroup() - all.fromRowGroup());
         List<PlannedJob> jobs = new ArrayList<>();
-        int first = left.nextSetBit(from);
-        while (first >= 0 && first < to) {
-            int end = Math.min(to, left.nextClearBit(first));
-            Scope scope = new Scope.StoredBlock(meta, first, end);
+        int first = choice.rowGroups.nextSetBit(all.fromRowGroup());
+        while (first >= 0 && first < all.toRowGroup()) {
+            Stripes stripes = choice.stripesOf(first);
+            int end = first + 1;
+            while (end < all.toRowGroup()
+                    && choice.rowGroups.get(end)
+                    && choice.stripesOf(end).equals(stripes)) {
+                end++;
+            }
+            Scope scope = new Scope.StoredBlock(all.meta(), first, end, stripes);
             jobs.add(
                     new PlannedJob(
                             new Job(planned.job().tenant(), planned.job().task(), scope),
@@ -234,8 +310,8 @@ final class BlockSelection {
                             first,
                             planned.startNanos(),
                             planned.endNanos(),
-                            planned.bytes() * (end - first) / (to - from)));
-            first = left.nextSetBit(end);
+                            rowGroupBytes * (end - first)));
+            first = choice.rowGroups.nextSetBit(end);
         }
         return jobs;
     }

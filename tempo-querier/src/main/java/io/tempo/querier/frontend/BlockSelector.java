@@ -10,6 +10,7 @@ import io.tempo.core.index.search.IndexSearch.Overlap;
 import io.tempo.core.index.search.IndexSearch.Window;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
+import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.Task;
 
@@ -36,7 +37,11 @@ final class BlockSelector {
     /** The stored blocks in the window of a task, without what indexes exclude. */
     BlockSelection select(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
         BlockSelection selection = open(session, task);
-        selection.exclude(task.condition());
+        Condition condition = task.condition();
+        selection.exclude(condition);
+        if (task instanceof SearchTask && !condition.equals(Condition.ALWAYS)) {
+            selection.findStripes(condition);
+        }
         return selection;
     }
 

@@ -55,7 +55,7 @@ public final class ResultCache {
     private record Data(List<UUID> blocks, int fromRowGroup, int toRowGroup) {
 
         static Data of(Scope scope) {
-            return scope instanceof Scope.StoredBlock(BlockMeta meta, int from, int to)
+            return scope instanceof Scope.StoredBlock(BlockMeta meta, int from, int to, _)
                     ? new Data(List.of(meta.blockId()), from, to)
                     : new Data(ids(((Scope.Places) scope).blocks()), 0, 0);
         }

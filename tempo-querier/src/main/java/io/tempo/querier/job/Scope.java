@@ -1,6 +1,7 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.search.Stripes;
 import io.tempo.core.peers.Member;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
@@ -54,8 +55,16 @@ public sealed interface Scope {
      *
      * @param fromRowGroup first
      * @param toRowGroup the one after the last; may exceed what the file has
+     * @param stripes of each row group; an index has shown that the other rows do not match
      */
-    record StoredBlock(BlockMeta meta, int fromRowGroup, int toRowGroup) implements Scope {}
+    record StoredBlock(BlockMeta meta, int fromRowGroup, int toRowGroup, Stripes stripes)
+            implements Scope {
+
+        /** Whole row groups. */
+        public StoredBlock(BlockMeta meta, int fromRowGroup, int toRowGroup) {
+            this(meta, fromRowGroup, toRowGroup, Stripes.ALL);
+        }
+    }
 
     /**
      * Recent data of partitions of the span log. Those of the same live-stores share a job, unless

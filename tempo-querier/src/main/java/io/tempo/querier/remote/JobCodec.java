@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.core.index.search.Stripes;
 import io.tempo.core.jobs.FindTracesMessage;
 import io.tempo.core.jobs.JobMessage;
 import io.tempo.core.jobs.PartitionMessage;
@@ -82,7 +83,9 @@ final class JobCodec {
                             StoredBlockMessage.newBuilder()
                                     .setMeta(BlockMetaCodec.encode(stored.meta(), message))
                                     .setFromRowGroup(stored.fromRowGroup())
-                                    .setToRowGroup(stored.toRowGroup()));
+                                    .setToRowGroup(stored.toRowGroup())
+                                    .setFromStripe(stored.stripes().from())
+                                    .setToStripe(stored.stripes().to()));
             case Scope.Places places when places.recent().isEmpty() -> {
                 StoredBlocksMessage.Builder blocks = StoredBlocksMessage.newBuilder();
                 places.blocks()
@@ -292,7 +295,8 @@ final class JobCodec {
                     new Scope.StoredBlock(
                             BlockMetaCodec.decode(message.getBlock().getMeta(), message),
                             message.getBlock().getFromRowGroup(),
-                            message.getBlock().getToRowGroup());
+                            message.getBlock().getToRowGroup(),
+                            stripes(message.getBlock()));
             case BLOCKS ->
                     new Scope.Places(
                             List.of(),
@@ -302,6 +306,12 @@ final class JobCodec {
             case PARTITION -> partitions(message.getPartition());
             case SCOPE_NOT_SET -> throw new IllegalArgumentException("a job without a scope");
         };
+    }
+
+    private static Stripes stripes(StoredBlockMessage block) {
+        return block.getToStripe() == 0
+                ? Stripes.ALL
+                : new Stripes(block.getFromStripe(), block.getToStripe());
     }
 
     private static PartitionMessage partitions(Scope.Partitions scope) {

@@ -50,6 +50,7 @@ final class IndexKit {
     final class Server implements AutoCloseable {
         final BucketReads reads = new BucketReads();
         final QueryFrontend frontend;
+        final Querier querier;
 
         private final JobQueue queue;
         private final LocalWorkers workers;
@@ -73,7 +74,8 @@ final class IndexKit {
                             new MemoryBudget(1L << 30),
                             metrics,
                             Clock.systemUTC());
-            workers = new LocalWorkers(queue, new Querier(own), 2);
+            querier = new Querier(own);
+            workers = new LocalWorkers(queue, querier, 2);
         }
 
         @Override

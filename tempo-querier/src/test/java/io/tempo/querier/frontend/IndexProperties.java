@@ -6,12 +6,15 @@ import static io.tempo.querier.frontend.PartialAnswers.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.search.Stripes;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.traceql.TraceQl;
@@ -19,6 +22,10 @@ import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.PatientControl;
+import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
@@ -34,9 +41,11 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 
 /** Queries have the same answers with and without indexes, whatever state these are in. */
 final class IndexProperties {
@@ -67,6 +76,55 @@ final class IndexProperties {
             }
         }
         Statistics.coverage(cases -> cases.check("fewer jobs").percentage(p -> p > 15));
+    }
+
+    /** Only row groups far larger than these get stripes from an index, so jobs name them here. */
+    @Property(tries = 10, shrinking = ShrinkingMode.OFF)
+    void stripesTogetherHaveWhatTheirRowGroupHas(@ForAll long seed) throws Exception {
+        Random random = new Random(seed);
+        RandomBlocks data = new RandomBlocks(random);
+        IndexKit kit = new IndexKit();
+        BlockVersion version = seed % 2 == 0 ? BlockVersion.VPARQUET4 : BlockVersion.VPARQUET5;
+        BlockMeta meta = kit.write(data.spans(random.nextInt(4) == 0), kit.spec(version));
+        try (IndexKit.Server server = kit.server()) {
+            for (int i = 0; i < 20; i++) {
+                String query = data.search() + " with (details=true)";
+                long[] window = data.window();
+                int cut = random.nextInt(1, Stripes.COUNT);
+                assertThat(
+                                found(
+                                        server,
+                                        query,
+                                        window,
+                                        new Scope.StoredBlock(meta, 0, 1, new Stripes(0, cut)),
+                                        new Scope.StoredBlock(
+                                                meta, 0, 1, new Stripes(cut, Stripes.COUNT))))
+                        .as(query)
+                        .isEqualTo(found(server, query, window, new Scope.StoredBlock(meta, 0, 1)));
+            }
+        }
+    }
+
+    private static Object found(
+            IndexKit.Server server, String query, long[] window, Scope... scopes) {
+        try {
+            SearchTask task =
+                    new SearchTask(
+                            new SearchTask.Question.TraceQlQuery(query),
+                            new SearchTask.Limits(window[0], window[1], 100_000, 3, 1L << 30));
+            Set<ByteString> traces = new HashSet<>();
+            for (Scope scope : scopes) {
+                JobResult result =
+                        server.querier.run(new Job(TENANT, task, scope), new PatientControl());
+                assertThat(result.work().unreadable()).isEmpty();
+                task.answerOf(result)
+                        .traces()
+                        .forEach(trace -> traces.add(trace.toProto(true).toByteString()));
+            }
+            return traces;
+        } catch (TraceQlException | TraceQlEvaluationException e) {
+            return e.getClass();
+        }
     }
 
     private static void compare(QueryFrontend frontend, Question question)

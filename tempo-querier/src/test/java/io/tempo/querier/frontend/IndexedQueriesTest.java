@@ -15,6 +15,7 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TypedValue;
+import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
@@ -35,6 +36,7 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -249,6 +251,47 @@ final class IndexedQueriesTest {
             search(server, explained.query(), query + " with (index=false)", START, END);
             assertThat(explained.use.scanned()).isEqualTo(Map.of("index=false", 4));
         }
+    }
+
+    @Test
+    void aHitInALargeRowGroupReadsOneStripe() throws Exception {
+        IndexKit kit = new IndexKit();
+        TestSpans out = new TestSpans();
+        Random random = new Random(Seeds.ofRun());
+        int spans = 200_000;
+        for (int span = 0; span < spans; span++) {
+            out.begin(1 + span / 20, span % 20 + 1, span % 20)
+                    .name("work" + span % 3)
+                    .time(START + span, random.nextInt(1_000_000));
+            if (span % 100 == 5) {
+                out.attribute("order.id", "order" + span).event(0, "paid", Map.of("sum", 3L));
+            }
+            out.end();
+        }
+        kit.write(out.columns());
+        kit.indexAll();
+        try (IndexKit.Server server = kit.server()) {
+            for (int span : new int[] {5, 100 * random.nextInt(spans / 100) + 5, spans - 95}) {
+                String query =
+                        "{ name = \"work1\" } >> { .order.id = \"order%d\" } | select(event.sum)"
+                                .formatted(span);
+                SearchAnswer striped = answer(server, query);
+                SearchAnswer whole = answer(server, query + " with (index=false)");
+                assertThat(striped.traces()).hasSize(1).isEqualTo(whole.traces());
+                assertThat(striped.work().work().spans()).isLessThan(spans / 10);
+                assertThat(striped.work().work().bytes())
+                        .isLessThan(whole.work().work().bytes() / 4);
+            }
+        }
+    }
+
+    private static SearchAnswer answer(IndexKit.Server server, String query)
+            throws InterruptedException {
+        SearchTask task =
+                new SearchTask(
+                        new SearchTask.Question.TraceQlQuery(query),
+                        new SearchTask.Limits(START, END, 20, 3, 1 << 30));
+        return server.frontend.search(FrontendKit.query(), task, unwanted());
     }
 
     @Test

@@ -154,7 +154,13 @@ public final class BlockReader {
 
     /** Likewise; its requests to object storage pass a gate. */
     public TraceTable table(int rowGroup, ReadGate gate) {
-        return new BlockTraceTable(range(file.share(gate), rowGroup, 0, file.rows(rowGroup)));
+        return table(rowGroup, 0, file.rows(rowGroup), gate);
+    }
+
+    /** Likewise of the rows from one to before another; only their pages are read. */
+    public TraceTable table(int rowGroup, int fromRow, int toRow, ReadGate gate) {
+        Objects.checkFromToIndex(fromRow, toRow, file.rows(rowGroup));
+        return new BlockTraceTable(range(file.share(gate), rowGroup, fromRow, toRow));
     }
 
     /**

@@ -274,7 +274,7 @@ final class BlockTraceTable implements TraceTable {
     @Override
     public long[] coarseStarts(TableColumn.CoarseStarts steps) {
         Optional<StartBuckets> buckets =
-                isRemote() ? StartBuckets.of(rows, steps) : Optional.empty();
+                isRemote() && rows.isWhole() ? StartBuckets.of(rows, steps) : Optional.empty();
         return buckets.isEmpty()
                 ? numbers(NumberField.SPAN_START)
                 : read(() -> buckets.get().read(rows));
@@ -282,7 +282,7 @@ final class BlockTraceTable implements TraceTable {
 
     @Override
     public boolean isRemote() {
-        return rows.isWhole() && rows.file.isRemote();
+        return rows.file.isRemote();
     }
 
     @Override

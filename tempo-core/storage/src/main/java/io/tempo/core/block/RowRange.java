@@ -214,10 +214,10 @@ public final class RowRange {
         }
     }
 
-    /** As {@link ParquetFile#hold}; of the whole row group, which this has to be. */
+    /** As {@link ParquetFile#hold}, for these rows. */
     void hold(BitSet leaves, BitSet dictionaryLeaves) throws IOException {
         try {
-            file.hold(rowGroup, leaves, dictionaryLeaves);
+            file.hold(rowGroup, fromRow, toRow, leaves, dictionaryLeaves);
         } catch (IOException e) {
             throw new IOException(name + ": row group " + rowGroup + ": " + e.getMessage(), e);
         }

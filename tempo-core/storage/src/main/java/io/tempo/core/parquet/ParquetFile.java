@@ -692,12 +692,21 @@ public final class ParquetFile {
     /**
      * Reads in one round what a scan will decode, and keeps the bytes as long as this view lives.
      *
-     * @param leaves whose chunks are needed
+     * @param fromRow the first row that is needed
+     * @param toRow the one after the last
+     * @param leaves whose pages are needed
      * @param dictionaryLeaves of which only the dictionary is needed
      */
-    public void hold(int rowGroup, BitSet leaves, BitSet dictionaryLeaves) throws IOException {
+    public void hold(int rowGroup, int fromRow, int toRow, BitSet leaves, BitSet dictionaryLeaves)
+            throws IOException {
         List<Fetcher.Range> ranges = new ArrayList<>();
-        leaves.stream().forEach(leaf -> addWhole(chunk(rowGroup, leaf), ranges));
+        for (int leaf : leaves.stream().toArray()) {
+            if (fromRow == 0 && toRow == rows(rowGroup)) {
+                addWhole(chunk(rowGroup, leaf), ranges);
+            } else {
+                addRows(chunk(rowGroup, leaf), fromRow, toRow, ranges);
+            }
+        }
         for (int leaf : dictionaryLeaves.stream().toArray()) {
             ChunkMeta chunk = chunk(rowGroup, leaf);
             long length = chunk.dataStart() - chunk.start();
@@ -724,24 +733,29 @@ public final class ParquetFile {
         }
         List<Fetcher.Range> ranges = new ArrayList<>(2 * leaves.length);
         for (int leaf : leaves) {
-            ChunkMeta chunk = chunk(rowGroup, leaf);
-            PageOffsets offsets = indexes.offsets(chunk, fetcher);
-            if (offsets == null) {
-                addWhole(chunk, ranges);
-                continue;
-            }
-            long dictionary = offsets.offset()[0] - chunk.start();
-            if (dictionary > 0 && dictionary <= Integer.MAX_VALUE - 16 && known(chunk) == null) {
-                ranges.add(new Fetcher.Range(chunk, chunk.start(), (int) dictionary));
-            }
-            int first = offsets.pageOf((int) fromRow);
-            int last = offsets.pageOf((int) toRow - 1);
-            long start = offsets.offset()[first];
-            long length = offsets.offset()[last] + offsets.length()[last] - start;
-            if (length <= Integer.MAX_VALUE - 16) {
-                ranges.add(new Fetcher.Range(chunk, start, (int) length));
-            }
+            addRows(chunk(rowGroup, leaf), (int) fromRow, (int) toRow, ranges);
         }
         fetcher.readAhead(ranges);
+    }
+
+    /** Adds the pages that hold some rows, at least one, and the dictionary. */
+    private void addRows(ChunkMeta chunk, int fromRow, int toRow, List<Fetcher.Range> ranges)
+            throws IOException {
+        PageOffsets offsets = indexes.offsets(chunk, fetcher);
+        if (offsets == null) {
+            addWhole(chunk, ranges);
+            return;
+        }
+        long dictionary = offsets.offset()[0] - chunk.start();
+        if (dictionary > 0 && dictionary <= Integer.MAX_VALUE - 16 && known(chunk) == null) {
+            ranges.add(new Fetcher.Range(chunk, chunk.start(), (int) dictionary));
+        }
+        int first = offsets.pageOf(fromRow);
+        int last = offsets.pageOf(toRow - 1);
+        long start = offsets.offset()[first];
+        long length = offsets.offset()[last] + offsets.length()[last] - start;
+        if (length <= Integer.MAX_VALUE - 16) {
+            ranges.add(new Fetcher.Range(chunk, start, (int) length));
+        }
     }
 }

@@ -9,6 +9,7 @@ import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 
 import java.io.IOException;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -53,16 +54,24 @@ public final class IndexSearch {
                 : new ConditionMatcher(file).matching(condition, kept);
     }
 
-    /** The stripes of a {@linkplain #matching matching} row group where a condition may hold. */
-    public Stripes stripes(int rowGroup, Condition condition) throws IOException {
-        if (!Summary.of(file).coverage().striped().get(rowGroup)) {
-            return Stripes.ALL;
+    /**
+     * The stripes where a condition may hold, by row group, of those {@linkplain #matching
+     * matching} ones that have stripes.
+     */
+    public Map<Integer, Stripes> stripes(BitSet matching, Condition condition) throws IOException {
+        ConditionMatcher matcher = new ConditionMatcher(file);
+        BitSet striped = RowGroups.both(matching, Summary.of(file).coverage().striped());
+        Map<Integer, Stripes> found = new HashMap<>();
+        for (int g = striped.nextSetBit(0); g >= 0; g = striped.nextSetBit(g + 1)) {
+            int bits = matcher.stripes(condition, g);
+            if (bits != 0) {
+                found.put(
+                        g,
+                        new Stripes(
+                                Integer.numberOfTrailingZeros(bits), NeedleList.bitLength(bits)));
+            }
         }
-        int stripes = new ConditionMatcher(file).stripes(condition, rowGroup);
-        return stripes == 0
-                ? Stripes.ALL
-                : new Stripes(
-                        Integer.numberOfTrailingZeros(stripes), NeedleList.bitLength(stripes));
+        return found;
     }
 
     /** No data of a row group that is in a window lies after this time; -1 if it has none there. */

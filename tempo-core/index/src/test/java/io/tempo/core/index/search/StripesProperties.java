@@ -24,6 +24,7 @@ import net.jqwik.api.Property;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -74,7 +75,9 @@ final class StripesProperties {
 
     private static Stripes stripes(IndexFile file, int rowGroup, String filter) throws IOException {
         Condition condition = Conditions.of(TraceQl.parseAndValidate("{" + filter + "}"));
-        return new IndexSearch(file).stripes(rowGroup, condition);
+        BitSet only = new BitSet();
+        only.set(rowGroup);
+        return new IndexSearch(file).stripes(only, condition).get(rowGroup);
     }
 
     /** The filler makes the block large enough for all its needles. */
