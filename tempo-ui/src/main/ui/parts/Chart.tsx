@@ -135,7 +135,7 @@ export function Chart({
       )}
       {listed.map((line) => (
         <li key={line.name}>
-          {lines.length === 1 ? (
+          {lines.length === 1 && line.look.class === 'plain' ? (
             <b>{values(line)}</b>
           ) : (
             <button

@@ -42,8 +42,8 @@ class ExploreTest {
         browser.open(tempo.address("/ui/?p=explore&order=errors"));
         browser.click(".groups option", "Operation");
         browser.see(".groups tbody tr:first-child .wrongs", "3 ·");
-        browser.see(".groups th:has(.service)", "Charge card");
-        browser.see(".chart:nth-child(2) .legend", "payment · Charge card");
+        browser.see(".groups th:has(.service)", "POST /checkout");
+        browser.see(".chart:nth-child(2) .legend", "web · POST /checkout");
     }
 
     @Test

@@ -62,6 +62,11 @@ class IncidentsTest {
         browser.see(".call-tree .worse", "bank.example");
         browser.click(FIRST_FINDING + " a", "Example");
         browser.see("main > .cause", "The bank did not answer");
+        browser.click(".actions a", "Compare");
+        browser.see(".verdict", "The second failed in payment POST");
+        String typical = browser.address();
+        browser.click(".side button", "Another");
+        assertThat(browser.address()).isNotEqualTo(typical);
     }
 
     @Test
@@ -101,13 +106,13 @@ class IncidentsTest {
         browser.click(".groups thead button", "Change");
         browser.see(".groups tbody tr:first-child", "cart");
         browser.click(".groups tbody tr:first-child .worse", "→");
-        browser.see(FIRST_FINDING, "cart SELECT prices: 1 →");
+        browser.see(FIRST_FINDING, "cart SELECT prices → cart-db: 1 →");
         browser.see(FIRST_CARD + " caption b", "service.version");
         browser.see(FIRST_CARD + " tbody tr:first-child", "2.5.0");
 
         browser.click(".views a", "Two versions");
         browser.see(".selection option:checked", "2.4.4");
-        browser.see(FIRST_FINDING, "cart SELECT prices: 1 →");
+        browser.see(FIRST_FINDING, "cart SELECT prices → cart-db: 1 →");
         browser.click(FIRST_FINDING + " a", "Example");
         browser.see(".repeats", "SELECT prices");
     }

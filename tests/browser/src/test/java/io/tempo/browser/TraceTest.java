@@ -114,6 +114,7 @@ class TraceTest {
         browser.see(".heading h1", "Charge");
         browser.see(".note", "The first span has not been received");
         browser.see(".row.absent", "not received");
+        browser.see("main > .cause", "no answer");
         browser.enter("#find", "currency from");
         browser.see(".find", "1 match");
         browser.type(".waterfall", Keys.HOME, Keys.ARROW_DOWN, Keys.ENTER);
