@@ -24,6 +24,8 @@ record Dimension(Type type, FieldExpression expression, String text) {
     enum Type {
         /** A field with a string, or none. */
         TEXT,
+        /** An attribute with an integer from 0 to 2^31 - 1, stored plus one; 0 for none. */
+        INTEGER,
         /** A field with OTLP's number. */
         CODE,
         /** 1 if the span meets a condition, else 0. */
@@ -34,9 +36,9 @@ record Dimension(Type type, FieldExpression expression, String text) {
 
     static Dimension of(Type type, String expression) {
         FieldExpression parsed =
-                type == Type.TEXT || type == Type.CODE
-                        ? TraceQl.parseAttribute(expression)
-                        : condition(expression);
+                type == Type.CONDITION || type == Type.IN_TRACE
+                        ? condition(expression)
+                        : TraceQl.parseAttribute(expression);
         return new Dimension(type, parsed, parsed.text());
     }
 

@@ -89,7 +89,10 @@ final class Groups {
                 if (!dimension.isField()) {
                     types[row] = ValueType.BOOL;
                 } else if (column[row] > 0) {
-                    types[row] = ValueType.STRING;
+                    types[row] =
+                            dimension.type() == Dimension.Type.TEXT
+                                    ? ValueType.STRING
+                                    : ValueType.INT;
                     bits[row]--;
                 }
             }

@@ -46,7 +46,8 @@ enum View {
                     Dimension.of(Dimension.Type.TEXT, "span.db.system.name"),
                     Dimension.of(Dimension.Type.TEXT, "span.db.system"),
                     Dimension.of(Dimension.Type.TEXT, "span.db.namespace"),
-                    Dimension.of(Dimension.Type.TEXT, "span.server.address")),
+                    Dimension.of(Dimension.Type.TEXT, "span.server.address"),
+                    Dimension.of(Dimension.Type.INTEGER, "span.server.port")),
             "kind = client",
             "span:childCount = 0"),
 

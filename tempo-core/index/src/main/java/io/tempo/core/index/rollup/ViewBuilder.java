@@ -80,22 +80,30 @@ final class ViewBuilder {
     boolean add(TraceTable table) throws IOException {
         TableEvaluation evaluation = Filters.evaluate(Filters.plan(view.conditions), table);
         Bits spans = evaluation.candidates();
-        return spans.isEmpty() || (hasOnlyTexts(table) && new Pass(table, evaluation).run(spans));
+        return spans.isEmpty()
+                || (hasStorableValues(table) && new Pass(table, evaluation).run(spans));
     }
 
-    private boolean hasOnlyTexts(TraceTable table) {
+    private boolean hasStorableValues(TraceTable table) {
         for (Dimension dimension : dimensions) {
             if (dimension.expression() instanceof Attribute attribute) {
                 AttributeColumn column =
                         table.attribute(attribute.scope().stored().orElseThrow(), attribute.name());
-                for (byte type : column == null ? new byte[0] : column.types()) {
-                    if (type != ValueType.NIL && type != ValueType.STRING) {
+                for (int row = 0; column != null && row < column.types().length; row++) {
+                    if (!isStorable(dimension, column.types()[row], column.values()[row])) {
                         return false;
                     }
                 }
             }
         }
         return true;
+    }
+
+    private static boolean isStorable(Dimension dimension, byte type, long bits) {
+        return type == ValueType.NIL
+                || (dimension.type() == Dimension.Type.TEXT
+                        ? type == ValueType.STRING
+                        : type == ValueType.INT && bits >= 0 && bits <= Integer.MAX_VALUE);
     }
 
     /** The work on one table. */
@@ -225,11 +233,17 @@ final class ViewBuilder {
                         switch (dimension.type()) {
                             case TEXT ->
                                     text(evaluation.value((Field) dimension.expression(), span));
+                            case INTEGER ->
+                                    integer(evaluation.value((Field) dimension.expression(), span));
                             case CODE -> table.numbers(dimension.codes())[span];
                             case CONDITION, IN_TRACE -> meeting.get(span) ? 1L : 0L;
                         };
             }
             return Arrays.asList(values);
+        }
+
+        private static Long integer(Value value) {
+            return value.isNil() ? 0 : value.toAnyValue().getIntValue() + 1;
         }
 
         private static String text(Value value) {

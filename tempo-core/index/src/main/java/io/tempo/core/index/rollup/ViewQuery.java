@@ -189,7 +189,9 @@ record ViewQuery(
 
         private Field field(Field field) {
             Optional<Dimension> dimension =
-                    use(Dimension.Type.TEXT, field).or(() -> use(Dimension.Type.CODE, field));
+                    use(Dimension.Type.TEXT, field)
+                            .or(() -> use(Dimension.Type.INTEGER, field))
+                            .or(() -> use(Dimension.Type.CODE, field));
             if (dimension.isEmpty()) {
                 return uncovered(field);
             }

@@ -119,6 +119,12 @@ class RollupProperties {
                     boolean number = broken && random.nextInt(50) == 0;
                     spans.attribute("server.address", number ? (Object) 7L : "bank");
                 }
+                if (random.nextBoolean()) {
+                    boolean odd = broken && random.nextInt(50) == 0;
+                    spans.attribute(
+                            "server.port",
+                            odd ? pick(random, (Object) "80", -1L) : pick(random, 0L, 443L));
+                }
                 spans.end();
             }
         }
@@ -172,12 +178,14 @@ class RollupProperties {
                                                                 + " span.db.system.name != nil)",
                                                             "span.db.system = nil &&"
                                                                     + " span.server.address != nil",
+                                                            "span.server.port = 443",
                                                             "span.db.system != \"\""))
                                     + function(
                                             random,
                                             "duration",
                                             "span.db.system",
-                                            "span.server.address");
+                                            "span.server.address",
+                                            "span.server.port");
                     case 3 -> "(%s) / (%s)".formatted(operations(random), operations(random));
                     default -> operations(random);
                 };
