@@ -1,7 +1,7 @@
 import type { FoundTrace } from '../../api/search';
 import { measurable } from '../../api/server';
 import { useReleases } from '../../parts/ReleaseMarks';
-import { FAILED, narrowed, ROOT, wantsTraces } from '../../query/conditions';
+import { asksForRoots, FAILED, narrowed, wantsTraces } from '../../query/conditions';
 import { alsoWith, ONE_PER_TRACE, selecting } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
@@ -19,10 +19,11 @@ const TRACE_DURATION = 'trace:duration';
  */
 export function countedBy(query: string): { noun: 'trace' | 'span'; field: string; all: string; failed: string } {
   const spans = selecting(query);
-  const failed = narrowed(spans, FAILED);
-  return wantsTraces(spans)
-    ? { noun: 'trace', field: TRACE_DURATION, all: alsoWith(spans, ONE_PER_TRACE), failed: narrowed(failed, ROOT) }
-    : { noun: 'span', field: 'duration', all: spans, failed };
+  const noun = wantsTraces(spans) ? 'trace' : 'span';
+  // The index answers both of these forms, but not a mixture of them.
+  const [all, field] =
+    noun === 'trace' && !asksForRoots(spans) ? [alsoWith(spans, ONE_PER_TRACE), TRACE_DURATION] : [spans, 'duration'];
+  return { noun, field, all, failed: narrowed(all, FAILED) };
 }
 
 /** A chart of all matches by time and duration: each trace if all are listed, else a heatmap of counts. */

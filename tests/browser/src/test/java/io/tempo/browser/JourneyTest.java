@@ -189,6 +189,7 @@ class JourneyTest {
             browser.click("nav a", "Status");
             browser.see(".tenant", "team-a");
             browser.see("h1", "Ready");
+            browser.checkLogs("status of 401");
         }
     }
 

@@ -184,7 +184,7 @@ class NumbersTest {
                         "HttpTimeoutException", "bank.example",
                         "no such column", "Read row");
         browser.open(tempo.address("/ui/?p=errors"));
-        browser.see(".summary", "of 5 kinds");
+        browser.see(".summary", "5 kinds of error");
         spanNames.forEach(
                 (title, name) -> {
                     List<Sent> spans =
