@@ -1,5 +1,8 @@
 package io.tempo.core.index.rollup;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
@@ -8,6 +11,9 @@ import java.util.Arrays;
  * two more for each doubling. For one thread.
  */
 final class BitOutput {
+
+    private static final VarHandle LONGS =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private byte[] bytes = new byte[32];
     private int size;
@@ -26,18 +32,15 @@ final class BitOutput {
             bytes = Arrays.copyOf(bytes, 2 * bytes.length);
         }
         pending |= value << pendingBits;
-        for (pendingBits += bits; pendingBits >= Byte.SIZE; pendingBits -= Byte.SIZE) {
-            bytes[size++] = (byte) pending;
-            pending >>>= Byte.SIZE;
-        }
+        pendingBits += bits;
+        LONGS.set(bytes, size, pending);
+        size += pendingBits / Byte.SIZE;
+        pending >>>= pendingBits & -Byte.SIZE;
+        pendingBits %= Byte.SIZE;
     }
 
     /** The codes so far, filled up to a whole byte. */
     byte[] toBytes() {
-        byte[] all = Arrays.copyOf(bytes, pendingBits == 0 ? size : size + 1);
-        if (pendingBits > 0) {
-            all[size] = (byte) pending;
-        }
-        return all;
+        return Arrays.copyOf(bytes, pendingBits == 0 ? size : size + 1);
     }
 }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -38,15 +39,18 @@ final class RollupBuilder implements IndexPart.Builder {
     private static final int LEAST_GAIN = 3;
 
     private final BlockReader block;
+    private final long maxBytes;
     private final int maxGroups;
     private final long tierBytes;
     private final Counts.Coarsener coarsener = new Counts.Coarsener();
     private final Timeline.Builder timeline = new Timeline.Builder();
     private final Map<View, ViewBuilder> views = new EnumMap<>(View.class);
+    private Map<Section, byte[]> kept = Map.of();
     private boolean leftOut;
 
     RollupBuilder(BlockReader block, long memoryBytes) {
         this.block = block;
+        this.maxBytes = LEAST_BYTES + (long) (block.meta().size() * SHARE_OF_BLOCK);
         long affordable =
                 Math.min(
                         block.meta().size() / BLOCK_BYTES_PER_GROUP, memoryBytes / 4 / GROUP_BYTES);
@@ -81,18 +85,17 @@ final class RollupBuilder implements IndexPart.Builder {
         }
         PageOutput directory = new PageOutput();
         timeline.write(directory);
-        Map<Section, byte[]> pages = new HashMap<>();
         for (View view : View.values()) {
-            ViewBuilder builder = views.remove(view);
-            if (builder == null) {
-                directory.writeVarint(0);
+            if (views.containsKey(view)) {
+                views.get(view).writeGroups(directory);
             } else {
-                builder.writeGroups(directory);
-                builder.addPages(pages);
+                directory.writeVarint(0);
             }
         }
-        Map<Section, byte[]> kept =
-                select(pages, LEAST_BYTES + (long) (block.meta().size() * SHARE_OF_BLOCK));
+        // In two steps, so that little is spent on fine layers for which there is no room.
+        keep(Section.BASIC);
+        keep(Section.FINE);
+        views.clear();
         for (Section section : Section.ALL) {
             out.page(RollupPart.SECTIONS, kept.getOrDefault(section, new byte[0]));
         }
@@ -114,24 +117,29 @@ final class RollupBuilder implements IndexPart.Builder {
         views.put(View.OPERATIONS, builder);
     }
 
-    /** The most important pages that fit a budget, without those that others make unnecessary. */
-    private static Map<Section, byte[]> select(Map<Section, byte[]> pages, long maxBytes) {
-        Map<Section, byte[]> kept = new HashMap<>();
-        for (Section section : Section.ALL) {
-            byte[] page = pages.get(section);
-            if (page == null
-                    || page.length > MOST_TIER_BYTES
-                    || kept.keySet().stream().anyMatch(k -> replaces(k, section, pages))) {
+    /** Keeps the pages that fit the budget, without those that others make unnecessary. */
+    private void keep(List<Section> sections) throws IOException {
+        long maxPageBytes = Math.min(MOST_TIER_BYTES, maxBytes - bytes(kept));
+        Map<Section, byte[]> pages = new HashMap<>(kept);
+        for (ViewBuilder view : views.values()) {
+            pages.putAll(view.pages(sections, maxPageBytes));
+        }
+        for (Section section : sections) {
+            if (!pages.containsKey(section)
+                    || kept.keySet().stream().anyMatch(other -> replaces(other, section, pages))) {
                 continue;
             }
             Map<Section, byte[]> with = new HashMap<>(kept);
             with.keySet().removeIf(other -> replaces(section, other, pages));
-            with.put(section, page);
-            if (with.values().stream().mapToLong(each -> each.length).sum() <= maxBytes) {
+            with.put(section, pages.get(section));
+            if (bytes(with) <= maxBytes) {
                 kept = with;
             }
         }
-        return kept;
+    }
+
+    private static long bytes(Map<Section, byte[]> pages) {
+        return pages.values().stream().mapToLong(page -> page.length).sum();
     }
 
     private static boolean replaces(Section one, Section other, Map<Section, byte[]> pages) {

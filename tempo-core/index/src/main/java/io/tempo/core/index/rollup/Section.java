@@ -16,6 +16,7 @@ import static io.tempo.core.index.rollup.View.TRACES;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** One page of a block's rollup: something about the groups of one tier of a view. */
 sealed interface Section {
@@ -33,18 +34,24 @@ sealed interface Section {
     /** The {@link Totals} of each group and hour. */
     record OfTotals(View view, int tier) implements Section {}
 
+    /** The sections for the first screens of the web UI and of Traces Drilldown. */
+    List<Section> BASIC = basic();
+
+    /** The sections for other steps and for edges inside cells. They are larger. */
+    List<Section> FINE = fine();
+
     /**
      * All sections in their stored order. It is also the order of their importance, in which they
      * are kept while the size budget lasts.
      */
-    List<Section> ALL = all();
+    List<Section> ALL = Stream.concat(BASIC.stream(), FINE.stream()).toList();
 
     /** The place of a section in {@link #ALL}; -1 if it is never stored. */
     static int number(Section section) {
         return ALL.indexOf(section);
     }
 
-    private static List<Section> all() {
+    private static List<Section> basic() {
         List<Section> all = new ArrayList<>();
         add(all, TRACES, 0, STEP_COUNTS, STEP_HISTOGRAMS, SECOND_SKETCHES);
         add(all, OPERATIONS, ROOTS, SECOND_SKETCHES, SECOND_COUNTS, STEP_SKETCHES);
@@ -63,6 +70,11 @@ sealed interface Section {
         for (int tier = ROOTS; tier <= INNER; tier++) {
             all.add(new OfTotals(OPERATIONS, tier));
         }
+        return List.copyOf(all);
+    }
+
+    private static List<Section> fine() {
+        List<Section> all = new ArrayList<>();
         add(all, TRACES, 0, SECOND_COUNTS, HOUR_SKETCHES);
         for (Layer layer : List.of(SECOND_COUNTS, STEP_SKETCHES, SECOND_SKETCHES)) {
             add(all, OPERATIONS, REQUESTS, layer);

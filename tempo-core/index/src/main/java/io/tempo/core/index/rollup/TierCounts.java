@@ -24,6 +24,7 @@ final class TierCounts {
     private final Counts.Coarsener coarsener;
     private final List<Counts> buffers = new ArrayList<>();
     private long bufferedBytes;
+    private boolean hasSpilled;
     private List<Runs> kept = List.of(new Runs(Layer.SECOND_SKETCHES));
 
     /** The counts of one layer: for each group, some encoded runs that add up. */
@@ -103,6 +104,7 @@ final class TierCounts {
             }
         }
         bufferedBytes = 0;
+        hasSpilled = true;
         List<Runs> fitting = new ArrayList<>();
         for (Runs runs : kept) {
             shrink(runs, fitting);
@@ -126,25 +128,34 @@ final class TierCounts {
         }
     }
 
-    /** The pages of those wanted layers that follow from what was kept. Nothing is added later. */
-    Map<Layer, PageOutput> pages(List<Layer> wanted) throws IOException {
-        spill();
-        Map<Layer, PageOutput> pages = new EnumMap<>(Layer.class);
-        for (Runs runs : kept) {
-            List<Layer> layers =
-                    wanted.stream()
-                            .filter(layer -> runs.layer.covers(layer) && !pages.containsKey(layer))
-                            .toList();
-            layers.forEach(layer -> pages.put(layer, new PageOutput()));
-            for (int group = 0; group < buffers.size(); group++) {
-                Counts counts = runs.merged(group);
-                for (Layer layer : layers) {
-                    pages.get(layer)
-                            .writeBytes(coarsener.convert(counts, runs.layer, layer).encode());
-                }
-            }
+    /**
+     * The pages of some layers, as far as they follow from what was kept. No span is added later.
+     *
+     * @param maxPageBytes work on a larger page is given up
+     */
+    Map<Layer, byte[]> pages(List<Layer> wanted, long maxPageBytes) throws IOException {
+        if (hasSpilled) {
+            spill();
+        } else if (bufferedBytes > 0) {
+            buffers.forEach(Counts::sort);
+            bufferedBytes = 0;
         }
-        kept = List.of();
+        Map<Layer, byte[]> pages = new EnumMap<>(Layer.class);
+        for (Runs runs : kept) {
+            Map<Layer, PageOutput> open = new EnumMap<>(Layer.class);
+            wanted.stream()
+                    .filter(layer -> runs.layer.covers(layer) && !pages.containsKey(layer))
+                    .forEach(layer -> open.put(layer, new PageOutput()));
+            for (int group = 0; group < buffers.size() && !open.isEmpty(); group++) {
+                Counts counts = hasSpilled ? runs.merged(group) : buffers.get(group);
+                open.forEach(
+                        (layer, page) ->
+                                page.writeBytes(
+                                        coarsener.convert(counts, runs.layer, layer).encode()));
+                open.values().removeIf(page -> page.size() > maxPageBytes);
+            }
+            open.forEach((layer, page) -> pages.put(layer, page.toByteArray()));
+        }
         return pages;
     }
 }

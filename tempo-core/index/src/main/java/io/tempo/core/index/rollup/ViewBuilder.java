@@ -264,26 +264,26 @@ final class ViewBuilder {
         Groups.write(dimensions.size(), tiers.stream().map(tier -> tier.groups).toList(), out);
     }
 
-    /** Adds the pages of all sections that could be built. Nothing is added afterwards. */
-    void addPages(Map<Section, byte[]> pages) throws IOException {
+    /** The pages of those of some sections that are this view's and could be built. */
+    Map<Section, byte[]> pages(List<Section> sections, long maxPageBytes) throws IOException {
+        Map<Section, byte[]> pages = new HashMap<>();
         for (int t = 0; t < tiers.size(); t++) {
             int number = t;
             Tier tier = tiers.get(t);
             List<Layer> layers =
                     Arrays.stream(Layer.values())
-                            .filter(l -> Section.number(new Section.OfCounts(view, number, l)) >= 0)
+                            .filter(l -> sections.contains(new Section.OfCounts(view, number, l)))
                             .toList();
             tier.counts
-                    .pages(layers)
-                    .forEach(
-                            (layer, page) ->
-                                    pages.put(
-                                            new Section.OfCounts(view, number, layer),
-                                            page.toByteArray()));
-            if (tier.quarters != null) {
+                    .pages(layers, maxPageBytes)
+                    .forEach((l, page) -> pages.put(new Section.OfCounts(view, number, l), page));
+            if (tier.quarters != null && sections.contains(new Section.OfExemplars(view, t))) {
                 pages.put(new Section.OfExemplars(view, t), tier.quarters.exemplars());
+            }
+            if (tier.quarters != null && sections.contains(new Section.OfTotals(view, t))) {
                 pages.put(new Section.OfTotals(view, t), tier.quarters.totals());
             }
         }
+        return pages;
     }
 }
