@@ -134,7 +134,11 @@ class IndexingTest {
                 .extracting(file -> file.blocks().size())
                 .containsExactlyInAnyOrder(4, 6);
 
-        run(HOUR);
+        world.pass(HOUR);
+        server.turn();
+        BlockJob stopped = server.scheduler.nextIndexJob("stopping").orElseThrow();
+        server.scheduler.report(stopped.id(), new BlockJobResult.Returned());
+        run(Duration.ZERO);
         assertThat(published().dayFiles())
                 .singleElement()
                 .extracting(IndexEntry::blocks)

@@ -262,8 +262,9 @@ final class IndexProperties {
 
     private static Question metrics(String query, Random random, long[] window) {
         long step = (random.nextBoolean() ? 7200 : 5000 + random.nextInt(9000)) * 1_000_000_000L;
-        MetricsRequest request =
-                new MetricsRequest(TimeAxis.range(window[0], window[1], step), false, 0, 1L << 30);
+        TimeAxis axis = TimeAxis.range(window[0], window[1], step);
+        int exemplars = 100 * random.nextInt(2);
+        MetricsRequest request = new MetricsRequest(axis, false, exemplars, 1L << 30);
         return new Question(
                 query + " step " + step,
                 (frontend, usesIndex) -> {

@@ -19,6 +19,7 @@ import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
+import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SearchTask;
@@ -185,6 +186,45 @@ final class IndexedQueriesTest {
             assertThat(server.reads.take())
                     .hasSizeLessThanOrEqualTo(1 + 2 * DAYS)
                     .allMatch(key -> key.startsWith("@index/"));
+        }
+    }
+
+    private static MetricsAnswer metrics(
+            IndexKit.Server server, QueryContext query, String text, long maxBytes)
+            throws InterruptedException {
+        TimeAxis axis = TimeAxis.range(START, END, DAYS * DAY / 64);
+        SeriesTask task = new SeriesTask(text, new MetricsRequest(axis, false, 100, maxBytes));
+        return server.frontend.metrics(query, task, 0, unwanted());
+    }
+
+    @Test
+    void theFirstScreenOfTracesDrilldownReadsOnlyDayFiles() throws Exception {
+        for (String function :
+                List.of(
+                        "rate() by (resource.service.name)",
+                        "histogram_over_time(duration)",
+                        "quantile_over_time(duration, 0.9) by (name)")) {
+            try (IndexKit.Server server = FORTNIGHT.server()) {
+                String query = "{nestedSetParent<0 && true} | " + function + " with(sample=true)";
+                Explained explained = new Explained();
+
+                assertThat(metrics(server, explained.query(), query, 1 << 30).series())
+                        .isNotEmpty();
+
+                assertThat(explained.use.answered()).isEqualTo(Map.of("rollup", BLOCKS));
+                assertThat(server.reads.take()).as(query).hasSizeLessThanOrEqualTo(1 + 3 * DAYS);
+                metrics(server, explained.query(), query, 1 << 30);
+                assertThat(server.reads.take()).isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void seriesFromRollupsHaveTheLimitOfScannedOnes() {
+        try (IndexKit.Server server = FORTNIGHT.server()) {
+            String query = "{} | rate() by (resource.service.name)";
+            assertThatThrownBy(() -> metrics(server, FrontendKit.query(), query, 12_000))
+                    .isInstanceOf(SeriesLimitException.class);
         }
     }
 

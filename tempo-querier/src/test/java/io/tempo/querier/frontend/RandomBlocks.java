@@ -173,8 +173,13 @@ final class RandomBlocks {
 
     /** A metrics query whose values do not depend on the order in which they are added up. */
     String metrics() {
+        List<String> ofRollups =
+                List.of(
+                        "{ nestedSetParent < 0 }",
+                        "{ status != error && resource.service.name != nil }",
+                        "{ kind = server || name != \"\" }");
         String query =
-                filter()
+                (random.nextBoolean() ? filter() : pick(ofRollups))
                         + pick(
                                 List.of(
                                         " | rate()",

@@ -105,6 +105,11 @@ final class IndexPlanner {
         return Optional.empty();
     }
 
+    /** Notes that a job for a day has made no file, so that it is planned again. */
+    void madeNothing(LocalDate day) {
+        consolidated.remove(day);
+    }
+
     private final class Choice {
         private final State state;
         private final IndexCatalog catalog;

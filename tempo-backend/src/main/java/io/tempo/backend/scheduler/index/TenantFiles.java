@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The index files of one tenant: which there are, which must go, and the catalog that tells
@@ -78,7 +79,9 @@ final class TenantFiles {
 
     void add(List<IndexEntry> files) {
         if (catalog != null) { // else the first survey finds them
-            files.forEach(file -> catalog = catalog.with(file));
+            catalog =
+                    IndexCatalog.of(
+                            Stream.concat(catalog.entries().stream(), files.stream()).toList());
         }
     }
 

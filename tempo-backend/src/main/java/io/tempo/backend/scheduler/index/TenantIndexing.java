@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -95,6 +96,10 @@ final class TenantIndexing {
             }
             made.forEach(file -> file.blocks().forEach(left::remove));
             reason = problem;
+        }
+        if (job.operation() instanceof BlockJob.IndexDay(LocalDate day)
+                && left.size() == job.inputs().size()) {
+            planner.madeNothing(day);
         }
         // The job may have left files unreported, or have found some missing or damaged.
         if (!left.isEmpty()
