@@ -67,6 +67,9 @@ final class LogTakeover {
     private static final Logger LOG = LoggerFactory.getLogger(LogTakeover.class);
     private static final int SMALL_SEGMENT_BYTES = 1 << 20;
 
+    /** The memory to allow for the columns and upload buffers of a small segment. */
+    private static final int SMALL_REBUILD_BYTES = 8 << 20;
+
     /** Downloads may take this fraction (1/n) of the live store's memory. */
     private static final int DOWNLOAD_SHARE = 8;
 
@@ -213,7 +216,7 @@ final class LogTakeover {
                     }
                 };
         Concurrently.forEach(small.get(false), largeSegmentsAtOnce(), rebuild);
-        Concurrently.forEach(small.get(true), parallelism, rebuild);
+        Concurrently.forEach(small.get(true), smallSegmentsAtOnce(), rebuild);
         byte[] decided = log.propose(new Result(blocks, Set.copyOf(lost)).encode());
         return Result.decode(decided, log.resultKey());
     }
@@ -255,6 +258,10 @@ final class LogTakeover {
                     parallelism,
                     block -> store.delete(new TenantId(block.tenantId()), block.blockId()));
         }
+    }
+
+    private int smallSegmentsAtOnce() {
+        return Math.clamp(memory.limit() / SMALL_REBUILD_BYTES, 1, parallelism);
     }
 
     /** At least one, even without room: answers are partial until the takeover ends. */

@@ -46,7 +46,7 @@ public final class BucketLog {
     /** In stall times: the longest wait for one write, however slow the store has been. */
     private static final int MAX_WAIT = 5;
 
-    /** In stall times: how long other instances may need to notice that an outage has ended. */
+    /** In stall times: longer than the store takes to give up a conditional write. */
     private static final int RECOVERY = 10;
 
     private final ObjectStore store;
@@ -263,7 +263,7 @@ public final class BucketLog {
             if (!open.isEmpty()) {
                 closeObject();
             }
-            syncUpTo(recordsEnd, MAX_WAIT * pacing.stall().toNanos());
+            syncPatiently(recordsEnd);
         } finally {
             lock.unlock();
         }
@@ -273,7 +273,7 @@ public final class BucketLog {
     public void probe() throws IOException {
         lock.lock();
         try {
-            syncUpTo(openNumber() + 1);
+            syncPatiently(openNumber() + 1);
         } finally {
             lock.unlock();
         }
@@ -298,6 +298,11 @@ public final class BucketLog {
 
     private void syncUpTo(long end) throws IOException {
         syncUpTo(end, stallNanos());
+    }
+
+    /** For work that no request waits for, and that must succeed on a slow store, too. */
+    private void syncPatiently(long end) throws IOException {
+        syncUpTo(end, RECOVERY * pacing.stall().toNanos());
     }
 
     /** Called with the lock. Waits for each write at most {@code patienceNanos}. */
@@ -445,10 +450,10 @@ public final class BucketLog {
         lock.lock();
         try {
             if (write != null) {
-                syncUpTo(openNumber());
+                syncPatiently(openNumber());
             }
             if (writtenFloor < Math.min(floor(), recordsEnd)) {
-                syncUpTo(openNumber() + 1);
+                syncPatiently(openNumber() + 1);
             }
             end = writtenFloor;
         } finally {
