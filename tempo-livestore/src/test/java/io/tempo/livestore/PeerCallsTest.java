@@ -36,6 +36,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -57,13 +58,13 @@ class PeerCallsTest {
     void start(@TempDir Path folder) {
         peers = new SimulatedPeers(folder, 1);
         instance = peers.start(PeersConfig.Log.LOCAL);
-        ServerBuilder builder = TestServers.builder();
+        ServerBuilder builder = TestServers.builder().maxRequestLength(1 << 20);
         builder.decorator(
                 (next, ctx, request) -> {
                     calls.add(ctx.path());
                     return hangs ? HttpResponse.streaming() : next.serve(ctx, request);
                 });
-        new PeerServer(instance.peer, new MemoryBudget(1 << 20), PATIENT).register(builder);
+        new PeerServer(instance.peer, new MemoryBudget(8 << 20), PATIENT).register(builder);
         server = builder.build();
         server.start().join();
     }
@@ -152,6 +153,15 @@ class PeerCallsTest {
 
         assertThat(stub.pushParts(late).getReplies(0).getFailure().getMessage()).contains("late");
         assertThat(storedSpans()).isZero();
+    }
+
+    @Test
+    void aPartMayBeLargerThanTheListenersLimit() throws Exception {
+        connect(PATIENT, Duration.ZERO);
+        byte[] large = Requests.trace(1, 1, 2, Instant.EPOCH, "x".repeat(1 << 20));
+
+        assertThat(client.push(member(instance.id(), Member.PROTOCOL), TENANT, ByteBuffer.wrap(large)).join())
+                .isInstanceOf(PushOutcome.Stored.class);
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.jobs.RecentJobsGrpc;
 import io.tempo.core.recent.RecentPartitions.NotOwnedException;
 import io.tempo.core.server.Access;
+import io.tempo.core.server.OwnLengthLimit;
 import io.tempo.querier.PartitionReader;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
@@ -108,11 +109,11 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
                 service ->
                         service.decorate(
                                 (next, ctx, request) -> {
-                                    // Messages have a limit, and queriers know when to give up.
-                                    ctx.setMaxRequestLength(0);
+                                    // Queriers know when to give up.
                                     ctx.clearRequestTimeout();
                                     return next.serve(ctx, request);
-                                }));
+                                }),
+                OwnLengthLimit::new);
     }
 
     @Override

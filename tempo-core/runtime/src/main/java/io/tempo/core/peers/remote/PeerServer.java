@@ -22,6 +22,7 @@ import io.tempo.core.peerspb.PushRequest;
 import io.tempo.core.peerspb.RefreshRequest;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.server.OwnLengthLimit;
 import io.tempo.core.storage.Concurrently;
 
 import org.slf4j.Logger;
@@ -65,13 +66,7 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
                         .supportedSerializationFormats(GrpcSerializationFormats.PROTO)
                         .maxRequestMessageLength(Math.clamp(bodies.limit(), 1, Integer.MAX_VALUE))
                         .build(),
-                service ->
-                        service.decorate(
-                                (next, ctx, request) -> {
-                                    // The limit of a message applies instead.
-                                    ctx.setMaxRequestLength(0);
-                                    return next.serve(ctx, request);
-                                }),
+                OwnLengthLimit::new,
                 Access.INTERNAL);
     }
 
