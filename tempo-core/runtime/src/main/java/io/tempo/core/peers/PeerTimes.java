@@ -20,11 +20,11 @@ public record PeerTimes(Duration timeout, LongSupplier nanoTime) {
     }
 
     /**
-     * A call that takes this long is followed by a ping, which may take as long again before the
-     * member counts as unreachable; 1.5 s by default, and never less.
+     * A member that answers nothing for this long after a ping is unreachable; 2.5 s by default,
+     * and never less. A call is followed by a ping after half of this time.
      */
     public Duration patience() {
-        return Collections.max(List.of(timeout.dividedBy(30), Duration.ofMillis(1500)));
+        return Collections.max(List.of(timeout.dividedBy(18), Duration.ofMillis(2500)));
     }
 
     /** A member renews its object at the first tick after this time, so at every second tick. */

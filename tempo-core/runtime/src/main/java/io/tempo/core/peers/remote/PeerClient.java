@@ -77,8 +77,8 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         /** Why it is unreachable; null if it is not. */
         volatile String problem;
 
-        /** Whether the right incarnation has answered. */
-        volatile boolean verified;
+        /** How often the right incarnation has answered. */
+        final AtomicLong answers = new AtomicLong();
 
         final AtomicLong storeCheckedNanos = new AtomicLong(System.nanoTime());
         volatile long avoidedUntilNanos = System.nanoTime();
@@ -169,7 +169,7 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         Link link = link(member);
         long now = System.nanoTime();
         long last = link.storeCheckedNanos.get();
-        if (Math.min(now - sinceNanos, now - last) >= patience.toNanos()
+        if (Math.min(now - sinceNanos, now - last) >= patience.toNanos() / 2
                 && link.storeCheckedNanos.compareAndSet(last, now)) {
             call(member, patience, stub -> stub.refresh(RefreshRequest.getDefaultInstance()))
                     .exceptionally(
@@ -243,16 +243,20 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         Link link = link(member);
         synchronized (link) {
             if (link.ping.isDone()) {
+                long answers = link.answers.get();
                 link.ping =
                         call(member, patience, stub -> stub.ping(PingRequest.getDefaultInstance()))
-                                .handle((answer, failure) -> pinged(member, answer, failure));
+                                .handle((answer, failure) -> pinged(member, answers, answer, failure));
             }
             return link.ping;
         }
     }
 
-    private boolean pinged(Member member, Incarnation answer, Throwable failure) {
+    private boolean pinged(Member member, long answersBefore, Incarnation answer, Throwable failure) {
         if (failure != null && isTimeout(failure)) {
+            if (link(member).answers.get() > answersBefore) {
+                return true; // The ping has waited behind spans, on a connection that works.
+            }
             markUnreachable(member, "no answer to a ping within " + patience.toMillis() + " ms");
         } else if (failure != null) {
             failed(member, failure);
@@ -292,10 +296,10 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         Link link = link(member);
         long offset = answer.getClockMillis() - PeerServer.clockMillis();
         link.clockOffsetMillis =
-                link.verified
+                link.answers.get() > 0
                         ? Math.max(offset, link.clockOffsetMillis - CLOCK_STEP_MILLIS)
                         : offset;
-        link.verified = true;
+        link.answers.incrementAndGet();
         return true;
     }
 
@@ -315,7 +319,7 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         if (!member.isOld()) {
             return link.pushes.add(request);
         }
-        if (!link.verified) {
+        if (link.answers.get() == 0) {
             // An old member does not check whom spans are meant for. A failed ping sets a problem.
             return ping(member)
                     .exceptionally(_ -> false)
@@ -331,7 +335,7 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         Link link = link(member);
         PushPartsRequest.Builder request =
                 PushPartsRequest.newBuilder().setIncarnation(member.id().toString());
-        if (link.verified) {
+        if (link.answers.get() > 0) {
             request.setSentAtMillis(PeerServer.clockMillis() + link.clockOffsetMillis);
         }
         parts.forEach(part -> request.addParts(part.request()));
@@ -371,24 +375,29 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
         return watch(member, completable(call));
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The callbacks only complete the call.
     private <T> CompletableFuture<T> watch(Member member, CompletableFuture<T> call) {
+        checkLater(member, call, System.nanoTime());
+        return call;
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The callbacks only complete the call.
+    private void checkLater(Member member, CompletableFuture<?> call, long beganNanos) {
         CompletableFuture<Boolean> timer =
                 new CompletableFuture<Boolean>()
-                        .completeOnTimeout(true, patience.toNanos(), TimeUnit.NANOSECONDS);
+                        .completeOnTimeout(true, patience.toNanos() / 2, TimeUnit.NANOSECONDS);
         call.whenComplete((_, _) -> timer.cancel(false));
         timer.thenComposeAsync(_ -> isUnreachable(member) ? timer : ping(member))
-                .whenComplete(
-                        (_, _) -> {
-                            if (!call.isDone()) {
-                                unreachable(member)
-                                        .map(TimeoutException::new)
-                                        .ifPresentOrElse(
-                                                call::completeExceptionally,
-                                                () -> watch(member, call));
-                            }
-                        });
-        return call;
+                .whenComplete((_, _) -> check(member, call, beganNanos));
+    }
+
+    private void check(Member member, CompletableFuture<?> call, long beganNanos) {
+        Optional<String> problem = unreachable(member);
+        // Not earlier, because the member refuses only the spans that have waited this long.
+        if (problem.isPresent() && System.nanoTime() - beganNanos >= patience.toNanos()) {
+            call.completeExceptionally(new TimeoutException(problem.get()));
+        } else if (!call.isDone()) {
+            checkLater(member, call, beganNanos);
+        }
     }
 
     private static boolean isTimeout(Throwable failure) {

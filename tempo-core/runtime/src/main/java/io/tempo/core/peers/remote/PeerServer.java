@@ -140,7 +140,8 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
 
     @Override
     public void ping(PingRequest request, StreamObserver<Incarnation> caller) {
-        answer(caller, this::incarnation);
+        // On the event loop: virtual threads queue up when the instance is merely busy.
+        respond(caller, this::incarnation);
     }
 
     private Incarnation incarnation() {
