@@ -160,7 +160,12 @@ class PeerCallsTest {
         connect(PATIENT, Duration.ZERO);
         byte[] large = Requests.trace(1, 1, 2, Instant.EPOCH, "x".repeat(1 << 20));
 
-        assertThat(client.push(member(instance.id(), Member.PROTOCOL), TENANT, ByteBuffer.wrap(large)).join())
+        assertThat(
+                        client.push(
+                                        member(instance.id(), Member.PROTOCOL),
+                                        TENANT,
+                                        ByteBuffer.wrap(large))
+                                .join())
                 .isInstanceOf(PushOutcome.Stored.class);
     }
 

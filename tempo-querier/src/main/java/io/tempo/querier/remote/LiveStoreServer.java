@@ -109,7 +109,8 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
                 service ->
                         service.decorate(
                                 (next, ctx, request) -> {
-                                    // Queriers know when to give up.
+                                    // Queriers know when to give up, and cancel the call then.
+                                    ctx.setShouldReportUnloggedExceptions(false);
                                     ctx.clearRequestTimeout();
                                     return next.serve(ctx, request);
                                 }),

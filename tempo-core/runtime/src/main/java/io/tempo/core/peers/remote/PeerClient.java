@@ -246,13 +246,16 @@ public final class PeerClient implements PeerCalls, AutoCloseable {
                 long answers = link.answers.get();
                 link.ping =
                         call(member, patience, stub -> stub.ping(PingRequest.getDefaultInstance()))
-                                .handle((answer, failure) -> pinged(member, answers, answer, failure));
+                                .handle(
+                                        (answer, failure) ->
+                                                pinged(member, answers, answer, failure));
             }
             return link.ping;
         }
     }
 
-    private boolean pinged(Member member, long answersBefore, Incarnation answer, Throwable failure) {
+    private boolean pinged(
+            Member member, long answersBefore, Incarnation answer, Throwable failure) {
         if (failure != null && isTimeout(failure)) {
             if (link(member).answers.get() > answersBefore) {
                 return true; // The ping has waited behind spans, on a connection that works.

@@ -66,6 +66,13 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
                         .supportedSerializationFormats(GrpcSerializationFormats.PROTO)
                         .maxRequestMessageLength(Math.clamp(bodies.limit(), 1, Integer.MAX_VALUE))
                         .build(),
+                service ->
+                        service.decorate(
+                                (next, ctx, request) -> {
+                                    // Callers cancel calls that they have given up.
+                                    ctx.setShouldReportUnloggedExceptions(false);
+                                    return next.serve(ctx, request);
+                                }),
                 OwnLengthLimit::new,
                 Access.INTERNAL);
     }
