@@ -7,7 +7,10 @@ import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -20,6 +23,9 @@ import java.util.stream.Stream;
 final class ChildServer {
 
     private static final long START_SECONDS = 120;
+
+    /** Followed by the process id of the test's JVM. */
+    private static final String FOLDER_PREFIX = "tempo-junit-";
 
     private static Connection shared;
     private static String failure;
@@ -34,7 +40,10 @@ final class ChildServer {
      * @param keep whether the server outlives this JVM
      */
     ChildServer(String jar, boolean keep) throws IOException {
-        folder = Files.createTempDirectory("tempo-junit");
+        folder =
+                Files.createTempDirectory(
+                        keep ? "tempo-kept" : FOLDER_PREFIX + ProcessHandle.current().pid() + "-");
+        deleteAbandoned(folder);
         List<String> command = new ArrayList<>();
         // The jar's launcher finds a Java 25, or says that there is none.
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -148,6 +157,32 @@ final class ChildServer {
         (servers.isEmpty() ? List.of(process.toHandle()) : servers)
                 .forEach(ProcessHandle::destroyForcibly);
         process.onExit().join();
+        delete(folder);
+    }
+
+    /** Deletes this user's folders beside one whose JVMs were killed before they could do that. */
+    static void deleteAbandoned(Path own) {
+        try (DirectoryStream<Path> folders =
+                Files.newDirectoryStream(own.getParent(), FOLDER_PREFIX + "*")) {
+            for (Path folder : folders) {
+                String pid =
+                        folder.getFileName()
+                                .toString()
+                                .substring(FOLDER_PREFIX.length())
+                                .replaceFirst("-\\d+$", "");
+                if (pid.matches("\\d{1,10}")
+                        && ProcessHandle.of(Long.parseLong(pid)).isEmpty()
+                        && Files.getOwner(folder, LinkOption.NOFOLLOW_LINKS)
+                                .equals(Files.getOwner(own))) {
+                    delete(folder);
+                }
+            }
+        } catch (IOException | DirectoryIteratorException e) {
+            // Another JVM is deleting them, or the next run will.
+        }
+    }
+
+    private static void delete(Path folder) {
         try (Stream<Path> files = Files.walk(folder)) {
             files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
         } catch (IOException | UncheckedIOException gone) {

@@ -4,9 +4,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,20 +21,22 @@ final class Connection {
     /** Searches cover spans whose times are at most this far from now. */
     private static final Duration WINDOW = Duration.ofHours(1);
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final int MAX_TRACES = 100_000;
 
     /** The ids of a trace's spans, with the span count of the search that led to reading them. */
     private record Seen(long count, Set<String> spanIds) {}
 
+    /**
+     * A trace that a search found.
+     *
+     * @param spanCount of the whole trace
+     */
+    record Found(Instant start, long spanCount) {}
+
     private final URI api;
     private final URI otlpHttp;
     private final URI otlpGrpc;
-    private final HttpClient client =
-            HttpClient.newBuilder()
-                    .version(HttpClient.Version.HTTP_1_1)
-                    .connectTimeout(TIMEOUT)
-                    .build();
+    private final Instant created = Instant.now();
 
     /** Guarded by this. */
     private final Map<String, Seen> seen = new HashMap<>();
@@ -57,6 +56,11 @@ final class Connection {
         return URI.create(uri.toString().replaceFirst("(/v1/traces)?/?$", ""));
     }
 
+    /** No test that uses this Tempo began earlier. */
+    Instant created() {
+        return created;
+    }
+
     URI api() {
         return api;
     }
@@ -70,11 +74,11 @@ final class Connection {
     }
 
     /**
-     * The traces that match, newest first: for each id, the number of spans in the whole trace.
+     * The traces that match, by id, newest first.
      *
      * @throws IllegalArgumentException if Tempo rejects the query
      */
-    Map<String, Long> search(String query) {
+    Map<String, Found> search(String query) {
         Instant now = Instant.now();
         String path =
                 "/api/search?spss=1&limit="
@@ -91,14 +95,18 @@ final class Connection {
                     "%s has %d or more recent traces: use a Tempo that only tests send to"
                             .formatted(api, MAX_TRACES));
         }
-        Map<String, Long> traces = new LinkedHashMap<>();
+        Map<String, Found> traces = new LinkedHashMap<>();
         for (Json trace : found) {
             String id = trace.get("traceID").text();
             long spans =
                     trace.get("serviceStats").fields().stream()
                             .mapToLong(service -> service.get("spanCount").number())
                             .sum();
-            traces.put("0".repeat(32 - id.length()) + id, spans);
+            traces.put(
+                    "0".repeat(32 - id.length()) + id,
+                    new Found(
+                            Instant.ofEpochSecond(0, trace.get("startTimeUnixNano").number()),
+                            spans));
         }
         return traces;
     }
@@ -116,7 +124,8 @@ final class Connection {
         Map<String, Set<String>> ids = new HashMap<>();
         search("{ }")
                 .forEach(
-                        (traceId, count) -> {
+                        (traceId, found) -> {
+                            long count = found.spanCount();
                             Seen trace = seen.get(traceId);
                             if (trace == null || trace.count() != count) {
                                 trace =
@@ -134,30 +143,22 @@ final class Connection {
     }
 
     private Json get(String path) {
-        HttpRequest request =
-                HttpRequest.newBuilder(URI.create(api + path))
-                        .header("Accept", "application/json")
-                        .timeout(TIMEOUT)
-                        .build();
-        HttpResponse<String> response;
+        HttpGet response;
         try {
-            response = client.send(request, HttpResponse.BodyHandlers.ofString());
+            response = HttpGet.of(URI.create(api + path));
         } catch (IOException e) {
             throw new UncheckedIOException("Tempo at " + api + " is unreachable: " + e, e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while waiting for Tempo", e);
         }
-        if (response.statusCode() == 400) {
+        if (response.status() == 400) {
             throw new IllegalArgumentException(response.body().strip());
         }
-        if (response.statusCode() != 200) {
+        if (response.status() != 200) {
             throw new IllegalStateException(
                     "Tempo at %s answered %d: %s"
-                            .formatted(api, response.statusCode(), response.body().strip()));
+                            .formatted(api, response.status(), response.body().strip()));
         }
         Json answer = Json.parse(response.body());
-        Optional<String> missing = response.headers().firstValue("x-tempo-partial");
+        Optional<String> missing = Optional.ofNullable(response.headers().get("x-tempo-partial"));
         if (missing.isPresent() || answer.get("status").text().equals("PARTIAL")) {
             throw new IllegalStateException(
                     "Tempo's answer is incomplete: "

@@ -36,6 +36,11 @@ final class QueryText {
         return List.copyOf(conditions);
     }
 
+    /** Whether the query has an attribute with this key. */
+    static boolean names(String query, String key) {
+        return Pattern.compile("\\.\"?" + Pattern.quote(key) + "(?![\\w.])").matcher(query).find();
+    }
+
     /** The query as if only the spans that meet a condition existed. */
     static String restrict(String query, String condition) {
         // A pipeline that begins with by() or an aggregate starts from all spans.

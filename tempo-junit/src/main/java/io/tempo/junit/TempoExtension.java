@@ -18,9 +18,9 @@ import java.util.function.Supplier;
  * tempo.assertThat("{ name = \"POST /checkout\" } >> { kind = client }").hasTraces(1);
  * }</pre>
  *
- * <p>A test sees only the spans that arrive while it runs, its {@code @BeforeEach} methods
- * included. Any thread may call the methods, but tests that run at the same time see each other's
- * spans.
+ * <p>A test sees only the spans that start and arrive while it runs, its {@code @BeforeEach}
+ * methods included. Any thread may call the methods, but tests that run at the same time see each
+ * other's spans.
  */
 public final class TempoExtension implements BeforeAllCallback, BeforeEachCallback {
 
@@ -75,17 +75,27 @@ public final class TempoExtension implements BeforeAllCallback, BeforeEachCallba
 
     /**
      * Environment variables that make an OpenTelemetry SDK or agent send all spans here within a
-     * tenth of a second, and no metrics or logs.
+     * tenth of a second, and no metrics or logs. Database spans get both the stable keys, such as
+     * {@code db.system.name}, and the older ones.
      */
     public Map<String, String> environment() {
         return Map.of(
-                "OTEL_TRACES_EXPORTER", "otlp",
-                "OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf",
-                "OTEL_EXPORTER_OTLP_ENDPOINT", connection.get().otlpHttp().toString(),
-                "OTEL_TRACES_SAMPLER", "always_on",
-                "OTEL_BSP_SCHEDULE_DELAY", "100",
-                "OTEL_METRICS_EXPORTER", "none",
-                "OTEL_LOGS_EXPORTER", "none");
+                "OTEL_TRACES_EXPORTER",
+                "otlp",
+                "OTEL_EXPORTER_OTLP_PROTOCOL",
+                "http/protobuf",
+                "OTEL_EXPORTER_OTLP_ENDPOINT",
+                connection.get().otlpHttp().toString(),
+                "OTEL_TRACES_SAMPLER",
+                "always_on",
+                "OTEL_BSP_SCHEDULE_DELAY",
+                "100",
+                "OTEL_SEMCONV_STABILITY_OPT_IN",
+                "database/dup",
+                "OTEL_METRICS_EXPORTER",
+                "none",
+                "OTEL_LOGS_EXPORTER",
+                "none");
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.tempo.junit;
 
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -7,8 +9,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The spans that have arrived since a test began. Tempo keeps no arrival times, and exporters that
- * outlive a test cannot change their tenant, so this remembers the spans that were there before.
+ * The spans of one test: those that were not there when it began, and did not start during an
+ * earlier test. Exporters send late, outlive a test, and cannot change their tenant.
  */
 final class TestScope {
 
@@ -17,10 +19,14 @@ final class TestScope {
     /** Span ids by trace id. */
     private final Map<String, Set<String>> earlier;
 
+    /** In whole milliseconds, as the clocks of some SDKs are. */
+    private final Instant began;
+
     /** Begins now. */
     TestScope(Connection connection) {
         this.connection = connection;
         this.earlier = connection.spanIds();
+        this.began = Instant.now().truncatedTo(ChronoUnit.MILLIS);
     }
 
     /**
@@ -33,29 +39,49 @@ final class TestScope {
         connection
                 .search(query)
                 .forEach(
-                        (id, spanCount) -> {
+                        (id, found) -> {
                             Set<String> old = earlier.get(id);
-                            if (old == null
-                                    || (spanCount > old.size() && newSpansMatch(id, query))) {
+                            if ((old == null && !found.start().isBefore(began))
+                                    || ((old == null || found.spanCount() > old.size())
+                                            && ownSpansMatch(id, found, query))) {
                                 ids.add(id);
                             }
                         });
         return ids;
     }
 
-    /** For a trace that began before the test: runs the query again, on its new spans alone. */
-    private boolean newSpansMatch(String traceId, String query) {
-        String isNew =
-                trace(traceId).spans().stream()
-                        .map(Span::id)
-                        .collect(Collectors.joining("|", "span:id =~ \"", "\""));
-        return connection.search(QueryText.restrict(query, isNew)).containsKey(traceId);
+    /** For a trace that began before the test: runs the query again, on the test's spans alone. */
+    private boolean ownSpansMatch(String traceId, Connection.Found found, String query) {
+        List<Span> own = trace(traceId).spans();
+        if (own.isEmpty() || own.size() >= found.spanCount()) {
+            return !own.isEmpty();
+        }
+        String isOwn =
+                own.stream().map(Span::id).collect(Collectors.joining("|", "span:id =~ \"", "\""));
+        return connection.search(QueryText.restrict(query, isOwn)).containsKey(traceId);
+    }
+
+    /** The number of matching traces that arrived during this test and are of an earlier one. */
+    long lateTraces(String query) {
+        List<String> own = search(query);
+        return connection.search(query).keySet().stream()
+                .filter(id -> !earlier.containsKey(id) && !own.contains(id))
+                .count();
+    }
+
+    /**
+     * Times before the first test are made up, or from a clock that is behind: such spans count.
+     */
+    private boolean startedInEarlierTest(Span span) {
+        return span.start().isBefore(began) && span.start().isAfter(connection.created());
     }
 
     Trace trace(String id) {
         Set<String> old = earlier.getOrDefault(id, Set.of());
         return new Trace(
                 id,
-                connection.spans(id).stream().filter(span -> !old.contains(span.id())).toList());
+                connection.spans(id).stream()
+                        .filter(span -> !old.contains(span.id()) && !startedInEarlierTest(span))
+                        .toList());
     }
 }

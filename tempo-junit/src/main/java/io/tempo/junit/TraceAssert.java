@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 
 /**
  * Assertions on the traces that a TraceQL query finds among the spans of the current test. They
@@ -15,6 +16,11 @@ public final class TraceAssert {
     private static final Duration ABSENCE_WAIT = Duration.ofSeconds(6);
 
     private static final Duration PRESENCE_WAIT = Duration.ofSeconds(15);
+
+    /** How long an exact count must hold. */
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(1);
+
+    private static final int DRAWN_TRACES = 3;
     private static final long POLL_MILLIS = 100;
 
     private final TestScope scope;
@@ -40,8 +46,9 @@ public final class TraceAssert {
     }
 
     /**
-     * Waits until exactly this many traces match, by default for up to 15 seconds. Returns as soon
-     * as they do, so it does not notice more that arrive later. Zero is {@link #hasNoTraces}.
+     * Waits until exactly this many traces match, by default for up to 15 seconds. Then waits
+     * another second, or the time to wait if that is shorter, and fails if the number changes. Zero
+     * is {@link #hasNoTraces}.
      *
      * @return the traces, newest first
      * @throws AssertionError with the conditions that matched nothing and the nearest trace
@@ -54,40 +61,65 @@ public final class TraceAssert {
             hasNoTraces();
             return List.of();
         }
-        return await(Diagnosis.traces(count), count, found -> found == count);
+        long began = System.nanoTime();
+        List<String> ids = poll(presenceWait, found -> found == count);
+        if (ids.size() == count) {
+            ids =
+                    poll(
+                            presenceWait.compareTo(SETTLE_TIME) < 0 ? presenceWait : SETTLE_TIME,
+                            found -> found != count);
+        }
+        if (ids.size() != count) {
+            throw failure(
+                    Diagnosis.traces(count),
+                    ids,
+                    began,
+                    ids.size() < count ? Diagnosis.of(scope, query) : drawn(ids));
+        }
+        return ids.stream().map(scope::trace).toList();
     }
 
     /** Like {@link #hasTraces(int)}, for one trace or more. */
     public List<Trace> hasTraces() {
-        return await("at least 1 trace", 1, found -> found > 0);
+        long began = System.nanoTime();
+        List<String> ids = poll(presenceWait, found -> found > 0);
+        if (ids.isEmpty()) {
+            throw failure("at least 1 trace", ids, began, Diagnosis.of(scope, query));
+        }
+        return ids.stream().map(scope::trace).toList();
     }
 
     /**
      * Checks that no trace matches for the whole wait, by default 6 seconds, and prints to standard
-     * output how long that was.
+     * output how long that was. Warns on standard error if no span arrived, or none has a key that
+     * the query names.
      *
-     * @throws AssertionError as soon as a trace matches, with that trace
+     * @throws AssertionError as soon as a trace matches, with that trace; or if the query names a
+     *     key that the spans have in another spelling, such as {@code db.system} for {@code
+     *     db.system.name}
      */
     public void hasNoTraces() {
         long began = System.nanoTime();
         List<String> ids = poll(absenceWait, found -> found > 0);
         if (!ids.isEmpty()) {
-            throw failure("no traces", ids, began, "Newest " + scope.trace(ids.get(0)));
+            throw failure("no traces", ids, began, drawn(ids));
         }
+        Diagnosis.checkAbsence(scope, query)
+                .forEach(
+                        warning ->
+                                System.err.println(
+                                        "tempo: WARNING: " + warning + " (" + query + ")"));
         System.out.println("tempo: no trace matched in " + secondsSince(began) + ": " + query);
     }
 
-    private List<Trace> await(String expected, int least, IntPredicate satisfied) {
-        long began = System.nanoTime();
-        List<String> ids = poll(presenceWait, satisfied);
-        if (satisfied.test(ids.size())) {
-            return ids.stream().map(scope::trace).toList();
-        }
-        String details =
-                ids.size() < least
-                        ? Diagnosis.of(scope, query)
-                        : "Newest " + scope.trace(ids.get(0));
-        throw failure(expected, ids, began, details);
+    private String drawn(List<String> ids) {
+        return ids.stream()
+                        .limit(DRAWN_TRACES)
+                        .map(id -> scope.trace(id).toString())
+                        .collect(Collectors.joining("\n"))
+                + (ids.size() > DRAWN_TRACES
+                        ? "\nand " + (ids.size() - DRAWN_TRACES) + " more"
+                        : "");
     }
 
     /** Searches until the number of traces is the awaited one or the time is over. */

@@ -19,7 +19,8 @@ final class TraceDrawing {
     private static final int BAR_WIDTH = 24;
     private static final int MAX_SPANS = 50;
 
-    private record Row(Span span, int depth) {}
+    /** A span, and how many equal siblings in a row it stands for. */
+    private record Row(Span span, int depth, int count) {}
 
     private TraceDrawing() {}
 
@@ -48,7 +49,7 @@ final class TraceDrawing {
             text.append(
                     String.format(
                             Locale.ROOT,
-                            "\n|%s| %8.1f ms  %s%s: %s%s",
+                            "\n|%s| %8.1f ms  %s%s: %s%s%s",
                             " ".repeat(from)
                                     + "=".repeat(length)
                                     + " ".repeat(BAR_WIDTH - from - length),
@@ -56,10 +57,12 @@ final class TraceDrawing {
                             "  ".repeat(row.depth()),
                             span.serviceName(),
                             span.name(),
-                            span.status().equals("error") ? " [error]" : ""));
+                            span.status().equals("error") ? " [error]" : "",
+                            row.count() > 1 ? " (" + row.count() + " times)" : ""));
         }
-        if (rows.size() < spans.size()) {
-            text.append("\nand ").append(spans.size() - rows.size()).append(" more spans");
+        int drawn = rows.stream().mapToInt(Row::count).sum();
+        if (drawn < spans.size()) {
+            text.append("\nand ").append(spans.size() - drawn).append(" more spans");
         }
         return text.toString();
     }
@@ -82,9 +85,22 @@ final class TraceDrawing {
         Deque<Span> waiting = children.getOrDefault(parent, new ArrayDeque<>());
         while (!waiting.isEmpty() && rows.size() < MAX_SPANS) {
             Span span = waiting.remove();
-            rows.add(new Row(span, depth));
+            int count = 1;
+            while (!waiting.isEmpty() && areEqualLeaves(span, waiting.peek(), children)) {
+                waiting.remove();
+                count++;
+            }
+            rows.add(new Row(span, depth, count));
             addChildren(span.id(), depth + 1, children, rows);
         }
+    }
+
+    private static boolean areEqualLeaves(Span one, Span other, Map<String, Deque<Span>> children) {
+        return one.name().equals(other.name())
+                && one.serviceName().equals(other.serviceName())
+                && one.status().equals(other.status())
+                && !children.containsKey(one.id())
+                && !children.containsKey(other.id());
     }
 
     private static double nanos(Duration duration) {

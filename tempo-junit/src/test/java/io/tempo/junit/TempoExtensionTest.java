@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -58,7 +59,11 @@ final class TempoExtensionTest {
 
     /** Span n of a trace begins after n ms, lasts 10 ms, and is a child of span n - 1. */
     private static void send(int trace, int span, String name, String fields) {
-        long start = START_NANOS + span * 1_000_000L;
+        send(START_NANOS + span * 1_000_000L, trace, span, span - 1, name, fields);
+    }
+
+    private static void send(
+            long start, int trace, int span, int parent, String name, String fields) {
         String json =
                 """
                 {"resourceSpans":[{
@@ -69,7 +74,7 @@ final class TempoExtensionTest {
                         .formatted(
                                 trace,
                                 span,
-                                span == 1 ? "" : "%016x".formatted(span - 1),
+                                parent == 0 ? "" : "%016x".formatted(parent),
                                 name,
                                 start,
                                 start + 10_000_000,
@@ -156,16 +161,59 @@ final class TempoExtensionTest {
                         2 traces arrived during this test.
                           { name = "checkout" } matched 1 trace
                           { status = error } matched 1 trace
-                          { name = "select" } matched NOTHING
+                          { name = "select" } matched NOTHING: found "other", "checkout", "insert"
                           { status = error && name = "select" } matched NOTHING
                         Nearest trace 00000000000000000000000000000004
                         |======================  |     10.0 ms  shop: checkout
                         |  ======================|     10.0 ms    shop: insert [error]\
                         """);
         assertThatThrownBy(() -> now("{ }").hasTraces(1))
-                .hasMessageContainingAll("but found 2", "shop: other");
+                .hasMessageContainingAll("but found 2", "shop: other", "shop: checkout");
         assertThatThrownBy(() -> now("{ status = error }").hasNoTraces())
                 .hasMessageContainingAll("Expected no traces but found 1 after ", "shop: insert");
+    }
+
+    @Test
+    void aLateTraceOfTheTestBeforeIsLeftOut() {
+        long start = ChronoUnit.NANOS.between(Instant.EPOCH, Instant.now());
+        while (System.currentTimeMillis() <= start / 1_000_000) {
+            Thread.onSpinWait();
+        }
+        beginTest();
+        send(start, 6, 1, 0, "late", "");
+        assertThatThrownBy(() -> now("{ }").hasTraces(1))
+                .hasMessageContaining("Left out: 1 trace that began before this test");
+    }
+
+    @Test
+    void aGuardWithTheWrongKeyFailsAndValuesAreShown() {
+        send(7, 1, "cart", ",\"attributes\":[{\"key\":\"code\",\"value\":{\"intValue\":\"500\"}}]");
+        for (int span = 2; span < 14; span++) {
+            send(
+                    START_NANOS,
+                    7,
+                    span,
+                    1,
+                    "select",
+                    ",\"attributes\":[{\"key\":\"db.system\",\"value\":{\"stringValue\":\"h2\"}}]");
+        }
+        assertThatThrownBy(() -> now("{ span.db.system.name != nil } | count() > 10").hasNoTraces())
+                .hasMessageContaining("no key db.system.name, but db.system");
+        now("{ span.db.system.name != nil || span.db.system != nil } | count() > 20").hasNoTraces();
+        now("{ span.password != nil }").hasNoTraces();
+        assertThatThrownBy(() -> now("{ span.code = 200 }").hasTraces(1))
+                .hasMessageContainingAll("matched NOTHING: found 500", "shop: select (12 times)");
+    }
+
+    @Test
+    void foldersOfKilledJvmsAreDeleted(@TempDir Path temporary) throws IOException {
+        Path abandoned = Files.createDirectories(temporary.resolve("tempo-junit-2000000000-1/wal"));
+        Path inUse =
+                Files.createDirectory(
+                        temporary.resolve("tempo-junit-" + ProcessHandle.current().pid() + "-2"));
+        ChildServer.deleteAbandoned(inUse);
+        assertThat(abandoned.getParent()).doesNotExist();
+        assertThat(inUse).exists();
     }
 
     @Test

@@ -36,7 +36,6 @@ class ShopTest {
                         "-XX:TieredStopAtLevel=1",
                         "-javaagent:target/opentelemetry-javaagent.jar",
                         "-Dotel.service.name=shop",
-                        "-Dotel.semconv-stability.opt-in=database",
                         "-cp",
                         System.getProperty("java.class.path"),
                         Shop.class.getName());
