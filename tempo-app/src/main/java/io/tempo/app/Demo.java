@@ -71,6 +71,11 @@ final class Demo implements Server.Companion {
     }
 
     @Override
+    public boolean keepsData() {
+        return false;
+    }
+
+    @Override
     public void stopping() {
         if (traffic != null) {
             traffic.close();

@@ -1,5 +1,6 @@
 package io.tempo.app;
 
+import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 
 import picocli.CommandLine;
@@ -9,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Starts a target, or runs a command. */
 public final class Main {
@@ -94,10 +96,7 @@ public final class Main {
                                     CommandLine command = wrong.getCommandLine();
                                     command.getErr()
                                             .println(
-                                                    wrong.getMessage()
-                                                                    .lines()
-                                                                    .findFirst()
-                                                                    .orElse("")
+                                                    problem(wrong)
                                                             + " (see "
                                                             + command.getCommandSpec()
                                                                     .qualifiedName()
@@ -118,6 +117,18 @@ public final class Main {
             command.setUnmatchedArgumentsAllowed(false);
         }
         return tempo;
+    }
+
+    private static String problem(CommandLine.ParameterException wrong) {
+        Set<String> subcommands = wrong.getCommandLine().getSubcommands().keySet();
+        if (wrong instanceof CommandLine.UnmatchedArgumentException unmatched
+                && !subcommands.isEmpty()) {
+            return "unknown subcommand '%s'; expected %s"
+                    .formatted(
+                            Cells.clean(unmatched.getUnmatched().getFirst()),
+                            String.join(", ", subcommands));
+        }
+        return wrong.getMessage().lines().findFirst().orElse("");
     }
 
     /**

@@ -9,6 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Runs a target until the process is told to end. */
 final class Server {
@@ -24,6 +25,11 @@ final class Server {
         Companion NONE = new Companion() {};
 
         default void started(TempoProcess process) {}
+
+        /** Whether the data outlasts the process. */
+        default boolean keepsData() {
+            return true;
+        }
 
         default void stopping() {}
 
@@ -56,7 +62,9 @@ final class Server {
         process.started();
         // A collector of JSON logs reads standard output too, and expects no plain lines.
         boolean json = loaded.config().server().logFormat() == LogFormat.JSON;
-        process.addresses().forEach(json ? log::info : System.out::println);
+        Consumer<String> print = json ? log::info : System.out::println;
+        process.addresses().forEach(print);
+        process.dataLocation().filter(_ -> companion.keepsData()).ifPresent(print);
         companion.started(process);
         process.failure().join();
         return 1;

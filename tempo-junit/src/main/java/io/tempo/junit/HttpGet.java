@@ -77,8 +77,10 @@ record HttpGet(int status, Map<String, String> headers, String body) {
                 body.writeBytes(in.readNBytes(size));
                 line(in);
             }
-        } else {
-            in.transferTo(body);
+        } else if (headers.containsKey("content-length")) {
+body.writeBytes(in.readNBytes(Integer.parseInt(headers.get("content-length"))));
+} else {
+in.transferTo(body);
         }
         int status = Integer.parseInt(statusLine.substring(9, 12));
         return new HttpGet(status, headers, body.toString(StandardCharsets.UTF_8));

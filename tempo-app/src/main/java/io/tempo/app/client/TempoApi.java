@@ -205,7 +205,15 @@ public final class TempoApi implements AutoCloseable {
                 + (message.isEmpty() ? "" : ": " + message)
                 + (response.headers().firstValue("www-authenticate").isPresent()
                         ? " (see --token and TEMPO_TOKEN)"
-                        : "");
+                        : "")
+                + (message.equals("404 page not found") ? portAdvice(response) : "");
+    }
+
+    /** A server has no such route: most often the port is that of another of its listeners. */
+    private static String portAdvice(HttpResponse<?> response) {
+        return response.uri().getPath().contains("/api/")
+                ? " (the query API is on port 3200 by default; 4317 and 4318 receive spans)"
+                : " (OTLP/HTTP is on port 4318 by default; 4317 is gRPC, and 3200 the query API)";
     }
 
     /** The text of a refusal; OTLP receivers wrap it in a {@code google.rpc.Status}. */

@@ -6,6 +6,6 @@ import picocli.CommandLine.Command;
 @Command(
         name = "config",
         mixinStandardHelpOptions = true,
-        description = "Migrates a configuration file of Tempo 2.",
+        description = "Migrates a configuration file of Tempo 2. -config.verify checks one.",
         subcommands = MigrateCommand.class)
 public final class ConfigCommand {}

@@ -29,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 
@@ -57,12 +58,11 @@ public final class ExportCommand implements Callable<Integer> {
 
     @Option(
             names = "--format",
-            defaultValue = "otlp-json",
             paramLabel = "FORMAT",
             description = {
                 "otlp-json: one request per line, for collectors and OTLP receivers",
-                "parquet: a table with a row for each span, for DuckDB and others (default:"
-                        + " ${DEFAULT-VALUE})"
+                "parquet: a table with a row for each span, for DuckDB and others",
+                "(default: parquet for a FILE that ends in .parquet, otherwise otlp-json)"
             })
     private String format;
 
@@ -83,6 +83,11 @@ public final class ExportCommand implements Callable<Integer> {
     public Integer call() throws CommandFailedException {
         boolean parquet =
                 switch (format) {
+                    case null ->
+                            file != null
+                                    && file.toString()
+                                            .toLowerCase(Locale.ROOT)
+                                            .endsWith(".parquet");
                     case "otlp-json" -> false;
                     case "parquet" -> true;
                     default ->
@@ -107,6 +112,9 @@ public final class ExportCommand implements Callable<Integer> {
                 }
             }
         } catch (IOException e) {
+            if (file == null && "Broken pipe".equals(e.getMessage())) {
+                return 0; // the reader, such as head, has seen enough
+            }
             throw new CommandFailedException(Cells.clean(FileFailure.describe(e)), e);
         }
         return isIncomplete ? 1 : 0;
@@ -154,15 +162,17 @@ public final class ExportCommand implements Callable<Integer> {
                     new BufferedOutputStream(Files.newOutputStream(unfinished), BUFFER_BYTES)) {
                 output = write(source, out, parquet);
             }
+            String replaced = Files.exists(target) ? ", which was replaced" : "";
             Files.move(unfinished, target, StandardCopyOption.REPLACE_EXISTING);
             spec.commandLine()
                     .getOut()
                     .println(
-                            "%s, %s in %s"
+                            "%s, %s in %s%s"
                                     .formatted(
                                             summary(output),
                                             Quantity.bytes(Files.size(target)),
-                                            Cells.clean(file.toString())));
+                                            Cells.clean(file.toString()),
+                                            replaced));
         } finally {
             Files.deleteIfExists(unfinished);
         }

@@ -18,7 +18,6 @@ import io.tempo.livestore.LiveStoreSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -93,8 +92,9 @@ final class AllInOne implements Composition {
     }
 
     @Override
-    public List<String> addresses(Shell shell) {
-        return List.of("data is kept in " + whereDataIs(shell.config()) + ", " + forHowLong(shell));
+    public Optional<String> dataLocation(Shell shell) {
+        return Optional.of(
+                "data is kept in " + whereDataIs(shell.config()) + ", " + forHowLong(shell));
     }
 
     private static String forHowLong(Shell shell) {

@@ -3,7 +3,6 @@ package io.tempo.app.process;
 import io.tempo.core.config.Target;
 
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 
 /** What a target consists of. */
@@ -38,8 +37,8 @@ interface Composition {
         return Optional.empty();
     }
 
-    /** Lines to print at the start, after those of {@link Addresses}. */
-    default List<String> addresses(Shell shell) {
-        return List.of();
+    /** A line to print at the start, after those of {@link Addresses}. */
+    default Optional<String> dataLocation(Shell shell) {
+        return Optional.empty();
     }
 }

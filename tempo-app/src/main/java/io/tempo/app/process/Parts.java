@@ -4,6 +4,7 @@ import io.tempo.core.server.Readiness;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -15,7 +16,7 @@ import java.util.stream.Stream;
  * The parts of a process that have been started, in the order in which they stop: first what takes
  * in data or work, then what answers; of each kind the last one that was started first.
  */
-final class Parts implements AutoCloseable {
+final class Parts {
 
     private static final Logger log = LoggerFactory.getLogger(Parts.class);
 
@@ -41,9 +42,12 @@ final class Parts implements AutoCloseable {
                 .toList();
     }
 
-    /** Stops all, whatever becomes of one of them. */
-    @Override
-    public synchronized void close() {
+    /**
+     * Stops all, whatever becomes of one of them.
+     *
+     * @param level of the line with their times
+     */
+    synchronized void stop(Level level) {
         List<String> stopped = new ArrayList<>();
         for (Deque<Part> parts : List.of(intake, serving)) {
             while (!parts.isEmpty()) {
@@ -51,7 +55,7 @@ final class Parts implements AutoCloseable {
             }
         }
         if (!stopped.isEmpty()) {
-            log.info("stopped {}", String.join(", ", stopped));
+            log.atLevel(level).log("stopped {}", String.join(", ", stopped));
         }
     }
 

@@ -31,6 +31,7 @@ import io.tempo.core.storage.blocks.BlockStore;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 import java.io.IOException;
 import java.time.Clock;
@@ -323,6 +324,7 @@ final class Shell implements AutoCloseable {
     @Override
     public void close() {
         readiness.stopping();
+        boolean hasStarted = server.state() != Readiness.State.STARTING;
         if (server.state() == Readiness.State.RUNNING && !failure.isDone()) {
             try {
                 Thread.sleep(config().shutdownDelay());
@@ -330,7 +332,8 @@ final class Shell implements AutoCloseable {
                 Thread.currentThread().interrupt();
             }
         }
-        parts.close();
+        // After a failed start, its reason is all that the user needs.
+        parts.stop(hasStarted ? Level.INFO : Level.DEBUG);
         memory.close();
     }
 }

@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -97,11 +97,14 @@ public final class TempoProcess implements AutoCloseable {
                 (System.nanoTime() - beganNanos) / 1_000_000);
     }
 
-    /** The addresses that it listens on, and the location of its data, one a line. */
+    /** The addresses that it listens on, one a line. */
     public List<String> addresses() {
-        List<String> lines = new ArrayList<>(Addresses.of(shell.config(), this).lines(shell.config().target()));
-        lines.addAll(composition.addresses(shell));
-        return lines;
+        return Addresses.of(shell.config(), this).lines(shell.config().target());
+    }
+
+    /** Where the process keeps its data, and for how long; empty for single components. */
+    public Optional<String> dataLocation() {
+        return composition.dataLocation(shell);
     }
 
     /** Completed with the reason, in one line, if a part fails for good: the process has to end. */

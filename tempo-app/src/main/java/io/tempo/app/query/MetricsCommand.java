@@ -61,6 +61,9 @@ final class MetricsCommand extends ApiCommand {
         if (step != null && TimeExpression.duration(step).filter(d -> d.isPositive()).isEmpty()) {
             throw wrong("--step takes a duration such as 30s: got " + Cells.clean(step));
         }
+        if (TypedQuery.isSearch(query)) {
+            throw wrong("this query finds traces: add | rate(), or run 'tempo query search'");
+        }
         return new ApiRequest("api", "metrics", instant ? "query" : "query_range")
                 .with("q", query)
                 .with(times.range())

@@ -15,6 +15,7 @@ import picocli.CommandLine.Parameters;
 
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** {@code tempo query search}. */
 @Command(
@@ -23,6 +24,8 @@ import java.util.List;
         sortOptions = false,
         description = "Finds the traces that match a TraceQL query, the newest first.")
 final class SearchCommand extends ApiCommand {
+
+    private static final Pattern SELECT = Pattern.compile("\\|\\s*select\\s*\\(");
 
     @Parameters(
             paramLabel = "QUERY",
@@ -73,6 +76,8 @@ final class SearchCommand extends ApiCommand {
 
     @Override
     void show(JsonNode answer, Terminal terminal, PrintWriter out) {
-        SearchText.print(answer, spansPerSpanSet != null, terminal, out);
+        // Selected attributes are on the spans.
+        boolean spans = spansPerSpanSet != null || SELECT.matcher(meant.query()).find();
+        SearchText.print(answer, spans, terminal, out);
     }
 }

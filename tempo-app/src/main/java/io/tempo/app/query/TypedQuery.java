@@ -92,6 +92,10 @@ final class TypedQuery {
         return parse(text).filter(query -> !(query.body() instanceof Pipeline)).isPresent();
     }
 
+    static boolean isSearch(String text) {
+        return parse(text).isPresent() && !isMetrics(text);
+    }
+
     private static Optional<Query> parse(String text) {
         try {
             return Optional.of(TraceQl.parse(text));

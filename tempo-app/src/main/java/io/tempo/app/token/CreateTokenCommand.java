@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -44,7 +45,7 @@ final class CreateTokenCommand implements Runnable {
             split = ",",
             paramLabel = "ROLE",
             description = "write, read or admin")
-    private Set<Role> roles;
+    private List<String> roles;
 
     @Option(
             names = {"--tenant", "--tenants"},
@@ -68,11 +69,25 @@ final class CreateTokenCommand implements Runnable {
         String secret = TokenSecrets.generate();
         TokenList.Token token =
                 new TokenList.Token(
-                        new Identity(name, tenantIds(), roles),
+                        new Identity(name, tenantIds(), roles()),
                         TokenSecrets.sha256(secret),
                         expiry());
         print("The secret. It is stored nowhere and cannot be shown again:", secret);
         print("Add this line below \"tokens:\" in auth.tokens_file:", "  - " + token.toYaml());
+    }
+
+    private Set<Role> roles() {
+        return roles.stream()
+                .map(
+                        role ->
+                                Role.named(role.toLowerCase(Locale.ROOT))
+                                        .orElseThrow(
+                                                () ->
+                                                        wrong(
+                                                                "--role takes write, read or admin:"
+                                                                        + " got "
+                                                                        + Cells.clean(role))))
+                .collect(Collectors.toSet());
     }
 
     private Set<TenantId> tenantIds() {

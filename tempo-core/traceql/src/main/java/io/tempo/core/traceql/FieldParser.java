@@ -12,6 +12,7 @@ import io.tempo.core.traceql.FieldExpression.Words;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Parses expressions on a span, by precedence climbing, and folds constants on the way. Levels,
@@ -19,6 +20,12 @@ import java.util.Optional;
  * {@code !}, {@code * / %}, {@code ^} (right-associative).
  */
 final class FieldParser {
+
+    /** First parts of the keys that OpenTelemetry's conventions put on resources. */
+    private static final Set<String> RESOURCE_NAMESPACES =
+            Set.of(
+                    "cloud", "container", "deployment", "host", "k8s", "os", "process", "service",
+                    "telemetry");
 
     private static final int LOGICAL = 1;
     private static final int COMPARISON = 2;
@@ -215,15 +222,20 @@ final class FieldParser {
                 }
                 throw cursor.unexpected("a value");
             }
-            case IDENTIFIER ->
-                    throw cursor.unexpected(
-                            "a value; an attribute needs a scope, as in span."
-                                    + token.text()
-                                    + ", or a dot, as in ."
-                                    + token.text());
+            case IDENTIFIER -> throw cursor.unexpected("a value; " + scopeAdvice(token));
             case SYMBOL, STRING, INT, FLOAT, DURATION, ERROR, END ->
                     throw cursor.unexpected("a value, an attribute or an intrinsic");
         };
+    }
+
+    /** For a key without a scope. The lexer has split it at its first dot. */
+    private String scopeAdvice(Token first) {
+        Token rest = cursor.peekSecond();
+        boolean dotted = rest.type() == Token.Type.ATTRIBUTE && rest.text().startsWith(".");
+        String key = first.text() + (dotted ? rest.text() : "");
+        String scope = dotted && RESOURCE_NAMESPACES.contains(first.text()) ? "resource" : "span";
+        return "an attribute needs a scope, as in %s.%s, or a dot, as in .%s"
+                .formatted(scope, key, key);
     }
 
     private Words words() {

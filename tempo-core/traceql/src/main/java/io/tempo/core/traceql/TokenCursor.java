@@ -37,6 +37,10 @@ final class TokenCursor {
         return tokens.apply(index);
     }
 
+    Token peekSecond() {
+        return tokens.apply(index + 1);
+    }
+
     /** Takes the next token; stays on the last one. */
     Token next() {
         return tokens.apply(index++);

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Assembles the configuration of a process: defaults, then the YAML file, then flags. Whatever is
@@ -240,8 +241,17 @@ public final class ConfigLoader {
                             position,
                             Boolean.toString(CommandLine.bool(setting.flag(), text)),
                             true);
+            // A list as people type it, a,b or *, is no YAML.
+            case STRINGS ->
+                    text.isBlank() || text.strip().startsWith("[")
+                            ? YamlDocument.parseAny("flag " + setting.flag(), text)
+                            : new YamlNode.Sequence(
+                                    position,
+                                    Stream.of(text.split(","))
+                                            .<YamlNode>map(
+                                                    item -> new YamlNode.Scalar(position, item.strip(), false))
+                                            .toList());
             case SCALAR,
-                    STRINGS,
                     REGEXES,
                     INTS,
                     FLOATS,
