@@ -5,7 +5,9 @@
 FROM maven:3-eclipse-temurin-25 AS build
 WORKDIR /src
 COPY . .
-RUN --mount=type=cache,target=/root/.m2 mvn -B -q -DskipTests -P-train -pl tempo-app -am package
+# The commit that -version prints: --build-arg REVISION=$(git rev-parse --short=8 HEAD)
+ARG REVISION=
+RUN --mount=type=cache,target=/root/.m2 mvn -B -q -DskipTests -P-train -Dtempo.revision="$REVISION" -pl tempo-app -am package
 
 FROM eclipse-temurin:25.0.5.1_2-jre-noble
 RUN groupadd --gid 10001 tempo \

@@ -42,7 +42,7 @@ final class NewFiles {
                     "New files are not checked: commit "
                             + BASE.substring(0, 7)
                             + " is not in the history here (a shallow clone, or no clone).");
-            return;
+            System.exit(System.getenv("CI") == null ? 0 : 1);
         }
         List<String> files = found.get();
         if (files.isEmpty()) {

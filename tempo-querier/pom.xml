@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.tempo</groupId>
     <artifactId>tempo</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.4.0</version>
   </parent>
   <artifactId>tempo-querier</artifactId>
 

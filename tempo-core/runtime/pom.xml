@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.tempo</groupId>
     <artifactId>tempo-core</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.4.0</version>
   </parent>
   <artifactId>tempo-core-runtime</artifactId>
   <description>Configuration, servers, authentication, the span log and identical instances</description>
@@ -44,6 +44,25 @@
       </resource>
     </resources>
     <plugins>
+      <!-- For build.properties. Without a repository, as in the image's build, -Dtempo.revision gives the commit. -->
+      <plugin>
+        <groupId>io.github.git-commit-id</groupId>
+        <artifactId>git-commit-id-maven-plugin</artifactId>
+        <version>9.2.0</version>
+        <configuration>
+          <failOnNoGitDirectory>false</failOnNoGitDirectory>
+          <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
+          <abbrevLength>8</abbrevLength>
+          <dateFormat>yyyy-MM-dd'T'HH:mm:ssXXX</dateFormat>
+          <dateFormatTimeZone>UTC</dateFormatTimeZone>
+          <includeOnlyProperties>
+            <includeOnlyProperty>^git.(branch|commit.id.abbrev|commit.time)$</includeOnlyProperty>
+          </includeOnlyProperties>
+        </configuration>
+        <executions>
+          <execution><goals><goal>revision</goal></goals></execution>
+        </executions>
+      </plugin>
       <plugin><groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId></plugin>
     </plugins>
   </build>

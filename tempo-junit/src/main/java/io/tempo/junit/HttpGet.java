@@ -78,9 +78,9 @@ record HttpGet(int status, Map<String, String> headers, String body) {
                 line(in);
             }
         } else if (headers.containsKey("content-length")) {
-body.writeBytes(in.readNBytes(Integer.parseInt(headers.get("content-length"))));
-} else {
-in.transferTo(body);
+            body.writeBytes(in.readNBytes(Integer.parseInt(headers.get("content-length"))));
+        } else {
+            in.transferTo(body);
         }
         int status = Integer.parseInt(statusLine.substring(9, 12));
         return new HttpGet(status, headers, body.toString(StandardCharsets.UTF_8));

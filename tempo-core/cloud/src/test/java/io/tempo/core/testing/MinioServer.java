@@ -19,8 +19,16 @@ public final class MinioServer implements AutoCloseable {
         this.container = container;
     }
 
+    /** With {@code -Ddocker=required}, tests fail where they would be skipped. */
+    private static boolean isRequired() {
+        return "required".equals(System.getProperty("docker"));
+    }
+
     /** Whether containers can be run here. */
     public static boolean dockerRuns() {
+        if (isRequired()) {
+            return true;
+        }
         try {
             return DockerClientFactory.instance().isDockerAvailable();
         } catch (RuntimeException e) {
@@ -33,7 +41,8 @@ public final class MinioServer implements AutoCloseable {
         try {
             container.getDockerImageName(); // fetches it
         } catch (ContainerFetchException e) {
-            Assumptions.abort(e + ": " + e.getCause());
+            Assumptions.assumeTrue(isRequired(), e + ": " + e.getCause());
+            throw e;
         }
         container.start();
     }

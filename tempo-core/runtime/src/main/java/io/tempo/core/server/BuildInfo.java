@@ -11,7 +11,7 @@ import java.util.Properties;
  * @param version Maven version of the project
  * @param revision source revision
  * @param branch source branch
- * @param buildDate ISO 8601
+ * @param buildDate the time of the commit, so that builds are reproducible; ISO 8601
  */
 public record BuildInfo(String version, String revision, String branch, String buildDate) {
 
@@ -39,16 +39,16 @@ public record BuildInfo(String version, String revision, String branch, String b
     /** The banner and what it runs on, a line each. */
     public String details() {
         return banner()
-                + "\n  build user:       "
-                + "\n  build date:       "
-                + buildDate
+                + (buildDate.isEmpty() ? "" : "\n  build date:       " + buildDate)
+                + "\n  Tempo API:        "
+                + API_VERSION
                 + "\n  java version:     "
                 + Runtime.version()
                 + "\n  platform:         "
                 + System.getProperty("os.name").toLowerCase(java.util.Locale.ROOT)
                 + "/"
                 + System.getProperty("os.arch")
-                + "\n  tags:             \n";
+                + "\n";
     }
 
     private static BuildInfo load() {
@@ -68,7 +68,12 @@ public record BuildInfo(String version, String revision, String branch, String b
     }
 
     private static String known(Properties properties, String key) {
-        String value = properties.getProperty(key, "");
-        return value.startsWith("${") ? "" : value;
+        for (String name : new String[] {key, "git." + key}) {
+            String value = properties.getProperty(name, "");
+            if (!value.isEmpty() && !value.startsWith("${")) {
+                return value;
+            }
+        }
+        return "";
     }
 }

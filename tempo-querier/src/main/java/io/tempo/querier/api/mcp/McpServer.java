@@ -9,6 +9,7 @@ import com.github.benmanes.caffeine.cache.Ticker;
 
 import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
+import io.tempo.core.server.BuildInfo;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -205,7 +206,7 @@ public final class McpServer<C> {
         ObjectNode capabilities = result.putObject("capabilities");
         capabilities.putObject("tools");
         capabilities.putObject("resources");
-        result.putObject("serverInfo").put("name", "tempo").put("version", "0.1.0");
+        result.putObject("serverInfo").put("name", "tempo").put("version", BuildInfo.current().version());
         result.put(
                 "instructions",
                 "Finds and measures traces. To diagnose a problem, begin with get-errors or"

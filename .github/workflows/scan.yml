@@ -1,0 +1,21 @@
+name: Vulnerabilities
+
+on:
+  schedule:
+    - cron: '17 5 * * 1'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  scan:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25, cache: maven}
+      - run: ./mvnw -B -q -DskipTests -P-train -pl tempo-app -am package
+      - uses: anchore/scan-action@v7
+        with: {path: tempo-app/target/tempo.jar, severity-cutoff: high, output-format: table}
