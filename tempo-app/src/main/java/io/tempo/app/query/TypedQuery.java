@@ -11,6 +11,8 @@ import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
+import io.tempo.querier.api.text.KnownAttributes;
+import io.tempo.querier.api.text.QueryCorrection;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +44,14 @@ final class TypedQuery {
     static Meant interpreted(String text, TimeRange range, TempoApi api) {
         String completed = completed(text);
         if (text == null || text.isBlank() || isValid(completed)) {
-            return new Meant(completed, range, List.of());
+            // A valid query may still have a duration without a unit, which means nanoseconds.
+            Optional<String> correction =
+                    Optional.ofNullable(completed)
+                            .flatMap(query -> QueryCorrection.of(query, KnownAttributes.NONE));
+            return new Meant(
+                    completed,
+                    range,
+                    correction.map(query -> "Did you mean " + query + "?").stream().toList());
         }
         JsonNode answer = ask(api, "interpret", "text", text, range);
         String query = answer.path("query").asText(text);

@@ -67,7 +67,12 @@ final class FieldParser {
                     return new IntrinsicField(intrinsic.get(), token.at());
                 }
             }
-            case SYMBOL, IDENTIFIER, STRING, INT, FLOAT, DURATION, ERROR, END -> {}
+            case IDENTIFIER -> {
+                if (cursor.peekSecond().type() == Token.Type.ATTRIBUTE) {
+                    throw cursor.unexpected("a name; " + scopeAdvice(token));
+                }
+            }
+            case SYMBOL, STRING, INT, FLOAT, DURATION, ERROR, END -> {}
         }
         throw cursor.unexpected("an attribute such as span.name or an intrinsic such as duration");
     }
