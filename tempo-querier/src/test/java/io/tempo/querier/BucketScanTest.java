@@ -102,6 +102,17 @@ final class BucketScanTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"details=true", "details=`errors`", "details=`calls`, order=`random`"})
+    void detailsTakeFewMoreRounds(String hints) throws IOException {
+        Scan plain = scan(FrontendKit.search("{ status = error }", 50));
+        Scan detailed = scan(FrontendKit.search("{ status = error } with (" + hints + ")", 50));
+        assertThat(detailed.answer()).contains("spanID");
+        assertThat(detailed.waits())
+                .as("plain %s", plain.waits())
+                .isLessThanOrEqualTo(plain.waits() + 2);
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"vParquet4", "vParquet5"})
     void answersAreThoseOfALocalDisk(String version) throws IOException {
         MemoryBlock local = MemoryBlock.golden(version);

@@ -29,6 +29,9 @@ final class CauseApi {
 
     private static final int MAX_BODY_BYTES = 256 << 20;
 
+    /** A body is copied or converted, and then made into columns. */
+    private static final long DECODING_FACTOR = 3;
+
     private final TraceApi traces;
     private final int maxBodyBytes;
     private final MemoryBudget bodies;
@@ -71,6 +74,7 @@ final class CauseApi {
         MediaType type = request.contentType();
         ctx.setMaxRequestLength(0);
         try (RequestBody body = RequestBody.collect(ctx, request, bodies, maxBodyBytes).join()) {
+            body.acquire(DECODING_FACTOR * body.length());
             TraceDetails details =
                     TraceColumns.detailsOf(
                             type != null && type.isProtobuf()
@@ -79,12 +83,17 @@ final class CauseApi {
             return ResponseFormat.of(request.headers()).response(details.toProto());
         } catch (OtlpException e) {
             throw ApiException.badRequest("expected a trace in OTLP: " + e.getMessage());
+        } catch (RequestException e) {
+            throw refused(e);
         } catch (CompletionException e) {
             if (e.getCause() instanceof RequestException refusal) {
-                throw new ApiException(
-                        HttpStatus.valueOf(refusal.httpStatus()), refusal.getMessage());
+                throw refused(refusal);
             }
             throw ApiException.badRequest("the request ended before its body was complete");
         }
+    }
+
+    private static ApiException refused(RequestException refusal) {
+        return new ApiException(HttpStatus.valueOf(refusal.httpStatus()), refusal.getMessage());
     }
 }

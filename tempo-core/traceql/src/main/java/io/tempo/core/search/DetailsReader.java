@@ -1,8 +1,13 @@
 package io.tempo.core.search;
 
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.model.AttributeScope;
 import io.tempo.core.tempopb.TraceCause;
 
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +15,21 @@ import java.util.Optional;
 
 /** Computes the {@link TraceDetails} of traces of one table. Not thread-safe. */
 final class DetailsReader {
+
+    /** What every trace needs. */
+    static final List<TableColumn> COLUMNS =
+            List.of(
+                    NumberField.SPAN_PARENT_ID,
+                    NumberField.SPAN_KIND,
+                    NumberField.SPAN_STATUS,
+                    StringField.SPAN_NAME,
+                    new TableColumn.AttributeKeys(AttributeScope.SPAN),
+                    new TableColumn.AttributeKeys(AttributeScope.EVENT),
+                    new TableColumn.Attribute(
+                            AttributeScope.RESOURCE, TraceTable.SERVICE_NAME, true),
+                    new TableColumn.Attribute(
+                            AttributeScope.SPAN, "http.response.status_code", true),
+                    new TableColumn.Attribute(AttributeScope.SPAN, "http.status_code", true));
 
     private static final int MAX_ERRORS_SHOWN = 10;
     private static final int MAX_ERRORS_GROUPED = 50;
@@ -28,6 +48,9 @@ final class DetailsReader {
         SpanTree tree = new SpanTree(table, trace);
         if (tree.roots().length == 0) {
             return TraceDetails.NONE;
+        }
+        if (hint == DetailsHint.CALLS || Arrays.stream(tree.spans()).anyMatch(tree::hasFailed)) {
+            texts.readAhead();
         }
         Cause cause = new Cause(tree, texts);
         Map<TraceCause, TraceCause> others = new LinkedHashMap<>();

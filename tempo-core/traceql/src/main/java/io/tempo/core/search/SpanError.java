@@ -124,7 +124,8 @@ final class SpanError {
     private boolean isInformative(Value text) {
         return text.isPresent()
                 && !text.text().equals(code)
-                && !Ascii.equalsIgnoreCase(text.text(), "true");
+                && !Ascii.equalsIgnoreCase(text.text(), "true")
+                && !Ascii.equalsIgnoreCase(text.text(), "false");
     }
 
     /** Whether the span has an exception or a message, not only a code. */

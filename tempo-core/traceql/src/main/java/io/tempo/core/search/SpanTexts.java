@@ -2,6 +2,7 @@ package io.tempo.core.search;
 
 import com.google.common.primitives.Ints;
 
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.Texts;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
@@ -11,6 +12,8 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.traceql.Static;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,9 +28,16 @@ final class SpanTexts {
     private static final Pattern URL =
             Pattern.compile("\\w+://(?:[^/?#]*@)?([^/?#]*)([^?#]*)", Pattern.DOTALL);
 
+    /** The keys that {@link #readAhead} fetches; one that is missing here only costs a round. */
+    private static final Pattern DESCRIBING_KEYS =
+            Pattern.compile(
+                    "(error|exception|peer|server|net(work)?\\.peer)(\\..*)?|.*\\.status_code"
+                            + "|url\\.(full|path)|http\\.(url|path)|message|level");
+
     private final TraceTable table;
     private Texts names;
     private Texts services;
+    private boolean hasReadAhead;
 
     /**
      * The value of a field as text.
@@ -50,6 +60,24 @@ final class SpanTexts {
 
     SpanTexts(TraceTable table) {
         this.table = table;
+    }
+
+    /** From a bucket, fetches in one round what describes calls and errors. */
+    void readAhead() {
+        if (hasReadAhead || !table.isRemote()) {
+            return;
+        }
+        hasReadAhead = true;
+        List<TableColumn> columns =
+                new ArrayList<>(List.of(StringField.SPAN_STATUS_MESSAGE, StringField.EVENT_NAME));
+        for (AttributeScope scope : List.of(AttributeScope.SPAN, AttributeScope.EVENT)) {
+            for (String key : table.attributeKeys(scope)) {
+                if (DESCRIBING_KEYS.matcher(key).matches() && !key.equals("exception.stacktrace")) {
+                    columns.add(new TableColumn.Attribute(scope, key, true));
+                }
+            }
+        }
+        table.readAhead(columns);
     }
 
     String name(int span) {

@@ -166,6 +166,7 @@ final class TableSearch {
                                 NumberField.SPAN_START,
                                 NumberField.SPAN_DURATION));
         columns.addAll(plan.selectedColumns());
+        hint.ifPresent(_ -> columns.addAll(DetailsReader.COLUMNS));
         table.readAhead(columns);
     }
 
