@@ -6,6 +6,7 @@ import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.search.Conditions;
 import io.tempo.core.index.search.IndexSearch.Overlap;
 import io.tempo.core.index.search.IndexSearch.Window;
 import io.tempo.core.model.TenantId;
@@ -60,11 +61,12 @@ final class BlockSelector {
         return open(session.query(), blocks, window);
     }
 
-    /** Those of some blocks that may have spans of a trace. */
-    List<BlockMeta> withTrace(QueryContext query, List<BlockMeta> blocks, TraceId id)
+    /** Those of some blocks that may have spans of any of some traces. */
+    List<BlockMeta> withTraces(QueryContext query, List<BlockMeta> blocks, List<TraceId> ids)
             throws InterruptedException {
         BlockSelection selection = open(query, blocks, Window.NONE);
-        selection.exclude(new Condition.HasTrace(id));
+        selection.exclude(
+                Conditions.anyOf(ids.stream().<Condition>map(Condition.HasTrace::new).toList()));
         return blocks.stream().filter(selection::isScanned).toList();
     }
 

@@ -3,6 +3,7 @@ package io.tempo.querier.frontend;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -109,7 +110,7 @@ public final class TraceLookup {
         for (Sources sources : session.sources()) {
             List<BlockMeta> blocks = blocks(sources, query);
             if (query.usesIndex()) {
-                blocks = selector.withTrace(session.query(), blocks, query.id());
+                blocks = selector.withTraces(session.query(), blocks, List.of(query.id()));
             }
             places.add(
                     new Places(
@@ -203,6 +204,42 @@ public final class TraceLookup {
             }
         }
         return shards;
+    }
+
+    /**
+     * Places without the blocks whose needles have none of some traces, if asking them takes fewer
+     * reads than the blocks' bloom filters: one for each trace and day.
+     */
+    List<Places> narrowed(QuerySession session, List<TraceId> ids, List<Places> places)
+            throws InterruptedException {
+        List<Places> narrowed = new ArrayList<>();
+        for (Places p : places) {
+            long days = p.blocks().stream().map(IndexStore::dayOf).distinct().count();
+            List<BlockMeta> blocks =
+                    days * ids.size() <= p.blocks().size() + 1
+                            ? selector.withTraces(session.query(), p.blocks(), ids)
+                            : p.blocks();
+            narrowed.add(new Places(p.sources(), p.recent(), p.partitions(), blocks));
+        }
+        return narrowed;
+    }
+
+    /** Whether the recent data of some places has spans of any of some traces. */
+    boolean isRecent(QuerySession session, List<TraceId> ids, List<Places> places)
+            throws InterruptedException {
+        List<Places> recent =
+                places.stream()
+                        .map(p -> new Places(p.sources(), p.recent(), p.partitions(), List.of()))
+                        .toList();
+        Task.FindTraces task = new Task.FindTraces(ids);
+        List<TracePlace> found = new ArrayList<>();
+        ask(
+                session,
+                shards(recent),
+                shard -> shard,
+                shard -> task,
+                (shard, answer) -> found.addAll(answer.places()));
+        return !found.isEmpty();
     }
 
     /** The places of those traces that have spans in more than one. */

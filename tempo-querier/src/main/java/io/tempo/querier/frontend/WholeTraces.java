@@ -87,11 +87,28 @@ final class WholeTraces {
 
     private Map<TraceId, List<TraceShard>> split(List<TraceMatch> matches)
             throws InterruptedException {
+        List<TraceId> ids = matches.stream().map(TraceMatch::traceId).toList();
         List<TraceLookup.Places> near = near(matches);
-        if (near.stream().mapToLong(TraceLookup.Places::mostParts).sum() < 2) {
+        int nearBlocks = blocks(near);
+        if (task.usesIndex() && mayBeSplit(near)) {
+            near = lookup.narrowed(session, ids, near);
+        }
+        if (!mayBeSplit(near)) {
             return Map.of();
         }
-        return lookup.split(session, matches.stream().map(TraceMatch::traceId).toList(), near);
+        // Asking the one block that the needles have left takes several reads, recent data none.
+        if (nearBlocks > 1 && blocks(near) == 1 && !lookup.isRecent(session, ids, near)) {
+            return Map.of();
+        }
+        return lookup.split(session, ids, near);
+    }
+
+    private static boolean mayBeSplit(List<TraceLookup.Places> places) {
+        return places.stream().mapToLong(TraceLookup.Places::mostParts).sum() > 1;
+    }
+
+    private static int blocks(List<TraceLookup.Places> places) {
+        return places.stream().mapToInt(each -> each.blocks().size()).sum();
     }
 
     private List<TraceLookup.Places> near(List<TraceMatch> matches) {

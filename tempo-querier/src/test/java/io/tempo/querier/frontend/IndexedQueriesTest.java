@@ -115,7 +115,10 @@ final class IndexedQueriesTest {
                         "{ trace:id = \"" + Long.toHexString(traceOf(77, 500)) + "\" }")) {
             try (IndexKit.Server server = FORTNIGHT.server()) {
                 assertThat(search(server, query)).containsExactly(traceOf(77, 500));
-                assertThat(server.reads.take()).as(query).hasSizeLessThanOrEqualTo(60);
+                assertThat(server.reads.take())
+                        .as(query)
+                        .hasSizeLessThanOrEqualTo(60)
+                        .noneMatch(key -> key.contains("bloom"));
             }
         }
     }
@@ -332,6 +335,23 @@ final class IndexedQueriesTest {
                         new SearchTask.Question.TraceQlQuery(query),
                         new SearchTask.Limits(START, END, 20, 3, 1 << 30));
         return server.frontend.search(FrontendKit.query(), task, unwanted());
+    }
+
+    @Test
+    void aTraceInTwoBlocksIsAssembled() throws Exception {
+        IndexKit kit = new IndexKit();
+        kit.write(spans(1, START, 10).columns());
+        TestSpans rest = spans(2, START, 10);
+        rest.begin(traceOf(1, 0), 100, 1).time(START + 60 * SECOND, SECOND).end();
+        kit.write(rest.columns());
+        kit.write(spans(3, START, 10).columns());
+        kit.indexAll();
+        try (IndexKit.Server server = kit.server()) {
+            assertThat(answer(server, "{ span.request.id = \"1-5\" }").traces())
+                    .extracting(TraceMatch::durationNanos)
+                    .containsExactly(61 * SECOND);
+            assertThat(blocksRead(server)).hasSize(2);
+        }
     }
 
     @Test
