@@ -188,6 +188,14 @@ class ZipkinAndJaegerTest {
     }
 
     @Test
+    void nullInPlaceOfASpanIsDiscardedAlone() {
+        byte[] spans = "[null,{\"traceId\":\"a\",\"id\":\"b\"}]".getBytes(StandardCharsets.UTF_8);
+        assertThat(post(url("zipkin", "/"), "application/json", spans).status().code())
+                .isEqualTo(202);
+        assertThat(receivers.spans()).hasSize(1);
+    }
+
+    @Test
     void receiversWithNamesRunSideBySide() throws IOException {
         String yaml =
                 """

@@ -31,7 +31,12 @@ public record ZipkinJson(boolean version1, boolean parseStringTags) implements S
                 in.next();
                 in.expect(JsonToken.START_ARRAY, "a list of spans");
                 while (in.next() != JsonToken.END_ARRAY) {
-                    span(in, in.tree("a span"), out);
+                    if (in.parser().currentToken() == JsonToken.START_OBJECT) {
+                        span(in, in.tree("a span"), out);
+                    } else {
+                        out.discard(in.malformed("expected a span").getMessage());
+                        in.parser().skipChildren();
+                    }
                 }
                 in.next();
                 in.expect(null, "the end of the request");

@@ -100,7 +100,8 @@ final class LlmFormat {
         node.put("kind", span.getKind().name());
         node.put("startTimeUnixNano", Long.toUnsignedString(span.getStartTimeUnixNano()));
         node.put("endTimeUnixNano", Long.toUnsignedString(span.getEndTimeUnixNano()));
-        long nanos = span.getEndTimeUnixNano() - span.getStartTimeUnixNano();
+        long start = span.getStartTimeUnixNano();
+        long nanos = start == 0 ? 0 : span.getEndTimeUnixNano() - start;
         if (nanos % NANOS_PER_MILLI == 0) {
             node.put("durationMs", nanos / NANOS_PER_MILLI);
         } else {
