@@ -1,7 +1,7 @@
 import type { Range } from '../state/range';
 import type { Diagnosis } from './cause';
-import { ApiError, askJson } from './client';
-import { stream } from './stream';
+import { askJson } from './client';
+import { cannotStream, stream } from './stream';
 import type { Attribute } from './values';
 
 export interface FoundSpan {
@@ -28,24 +28,28 @@ export interface FoundTrace extends Diagnosis {
 export interface SearchAnswer {
   traces?: FoundTrace[];
   metrics?: { completedJobs?: number; totalJobs?: number; inspectedSpans?: string };
+  /** The token of the next page; missing on the last one. */
+  nextPage?: string;
 }
 
 export interface SearchRequest {
   query: string;
   range: Range;
   limit: number;
+  /** The `nextPage` of an earlier answer. */
+  page?: string;
 }
 
 let streams = true;
 
 /** Searches, and yields the complete result so far each time it grows. */
 export async function* search(request: SearchRequest, signal: AbortSignal): AsyncGenerator<SearchAnswer> {
-  const { query, range, limit } = request;
+  const { query, range, limit, page = 'first' } = request;
   if (streams) {
     const found = new Map<string, FoundTrace>();
     let last: SearchAnswer = {};
     try {
-      const message = { Query: query, Limit: limit, start: range.start, end: range.end };
+      const message = { Query: query, Limit: limit, start: range.start, end: range.end, page };
       for await (last of stream<SearchAnswer>('Search', message, signal)) {
         last.traces?.forEach((trace) => found.set(trace.traceID, trace));
         yield { traces: [...found.values()], metrics: last.metrics };
@@ -53,16 +57,12 @@ export async function* search(request: SearchRequest, signal: AbortSignal): Asyn
       yield last; // the final result; other traces may have replaced some earlier ones
       return;
     } catch (failure) {
-      // Streaming over HTTP can be disabled, and a proxy may forward only the API.
-      if (!(
-        failure instanceof ApiError &&
-        (failure.type === 'no-stream' || failure.type === 'no-answer' || [403, 404, 405, 415].includes(failure.status))
-      )) {
+      if (!cannotStream(failure)) {
         throw failure;
       }
     }
   }
-  const answer = await askJson<SearchAnswer>('api/search', { q: query, limit, ...range }, signal);
+  const answer = await askJson<SearchAnswer>('api/search', { q: query, limit, ...range, page }, signal);
   streams = false; // only if the plain request worked, so the server was not just down
   yield answer;
 }

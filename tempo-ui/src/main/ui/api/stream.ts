@@ -36,6 +36,14 @@ export async function* stream<T>(method: string, request: object, signal: AbortS
   }
 }
 
+/** Whether a plain request may still work: streaming over HTTP can be disabled, and a proxy may forward only the API. */
+export function cannotStream(failure: unknown): boolean {
+  return (
+    failure instanceof ApiError &&
+    (failure.type === 'no-stream' || failure.type === 'no-answer' || [403, 404, 405, 415].includes(failure.status))
+  );
+}
+
 function frame(message: object): Uint8Array<ArrayBuffer> {
   const json = new TextEncoder().encode(JSON.stringify(message));
   const bytes = new Uint8Array(HEADER_BYTES + json.length);

@@ -11,6 +11,7 @@ import { NoResults } from './NoResults';
 import { Overview } from './Overview';
 import { QueryChart } from './QueryChart';
 import { Results, newestFirst } from './Results';
+import { Running } from './Running';
 import { Summary } from './Summary';
 import { useSearch } from './useSearch';
 
@@ -23,8 +24,8 @@ export function Search() {
   const [runs, setRuns] = useState(0);
   const [chosen, setChosen] = useState<string[]>([]);
   const [restored] = useState(takeResults);
-  const [state, cancel] = useSearch(view, limit, runs, restored?.state);
-  const { answer, range, running, failure } = state;
+  const { state, cancel, showMore } = useSearch(view, limit, runs, restored?.state);
+  const { answer, range, running, cancelled, failure } = state;
   const answered = { ...view, q: state.query };
   useLayoutEffect(() => {
     if (restored) {
@@ -46,9 +47,14 @@ export function Search() {
   }, [query]);
 
   const traces = view.order === 'longest' ? (answer.traces ?? []) : newestFirst(answer.traces ?? []);
-  const more = traces.length >= limit;
+  const more = answer.nextPage !== undefined || ((running || Boolean(cancelled)) && traces.length >= limit);
   const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
-  const nothing = traces.length === 0 && !running && failure === undefined && !calculates(query);
+  const nothing = traces.length === 0 && !running && !cancelled && failure === undefined && !calculates(query);
+  const status = running ? (
+    <Running verb="searching" progress={answer.metrics} onCancel={cancel} />
+  ) : (
+    cancelled && <span>The search was cancelled before it had looked everywhere.</span>
+  );
   return (
     <>
       <QueryBar view={view} action="Search" failure={failure} onAgain={() => setRuns((n) => n + 1)} />
@@ -56,19 +62,15 @@ export function Search() {
         <i style={{ width: `${totalJobs > 0 ? Math.max(4, (100 * completedJobs) / totalJobs) : 30}%` }} />
       </div>
       {measures(query) && <QueryChart query={query} range={range} />}
+      {traces.length === 0 && (cancelled || (running && completedJobs < totalJobs)) && (
+        <div class="summary">{status}</div>
+      )}
       {traces.length > 0 && (
         <>
           <Overview traces={traces} more={more} range={range} view={answered} />
           <div class="summary">
             <Summary traces={traces} more={more} range={range} view={answered} />
-            {running && (
-              <>
-                <span>{`searching, ${completedJobs} of ${totalJobs} parts done`}</span>
-                <button type="button" class="quiet" onClick={cancel}>
-                  Cancel
-                </button>
-              </>
-            )}
+            {status}
             {chosen.length > 0 && (
               <a
                 class="button"
@@ -90,11 +92,11 @@ export function Search() {
             </label>
           </div>
           <Results traces={traces} view={answered} chosen={chosen} onChoose={setChosen} onOpen={leave} />
-          {more && !running && (
+          {answer.nextPage !== undefined && (
             <p class="more">
-              <a class="button" href={linkTo({ ...view, limit: String(limit * 4) })}>
+              <button type="button" disabled={running} onClick={showMore}>
                 Show more
-              </a>
+              </button>
             </p>
           )}
         </>

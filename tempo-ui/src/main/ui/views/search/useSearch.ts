@@ -13,6 +13,8 @@ const KNOWN = ['name', 'resource.service.name', 'status'];
 /** SDKs export every five seconds, so a trace that ended less than this long ago may still be incomplete. */
 const YOUNG_MILLIS = 30_000;
 const AGAIN_MILLIS = [3000, 4000, 8000, 15_000];
+/** The traces that *Show more* adds. */
+const PAGE = 100;
 
 /** The results of a search so far. */
 export interface SearchState {
@@ -21,6 +23,8 @@ export interface SearchState {
   query: string | undefined;
   range: Range;
   running: boolean;
+  /** Whether the user stopped the search, so that the results may be incomplete. */
+  cancelled?: boolean;
   failure?: unknown;
 }
 
@@ -48,7 +52,12 @@ export function withKnown(query: string, longest = false): string {
  *
  * @param restored is shown in place of the first run
  */
-export function useSearch(view: View, limit: number, run: number, restored?: SearchState): [SearchState, () => void] {
+export function useSearch(
+  view: View,
+  limit: number,
+  run: number,
+  restored?: SearchState,
+): { state: SearchState; cancel: () => void; showMore: () => void } {
   const [state, setState] = useState<SearchState>(
     restored ?? { answer: {}, query: view.q, range: rangeOf(view), running: true },
   );
@@ -58,7 +67,7 @@ export function useSearch(view: View, limit: number, run: number, restored?: Sea
   useEffect(() => {
     if (skip.current) {
       skip.current = false;
-      return undefined;
+      return () => control.current.abort();
     }
     const own = new AbortController();
     control.current = own;
@@ -68,7 +77,7 @@ export function useSearch(view: View, limit: number, run: number, restored?: Sea
       return undefined;
     }
     const request = { query: withKnown(view.q ?? '', view.order === 'longest'), range, limit };
-    setState((old) => ({ ...old, running: true, failure: undefined }));
+    setState((old) => ({ ...old, running: true, cancelled: false, failure: undefined }));
     void (async () => {
       try {
         let last: SearchAnswer = {};
@@ -81,8 +90,11 @@ export function useSearch(view: View, limit: number, run: number, restored?: Sea
           rememberQuery(view.q);
         }
         // The results stay as they are if this fails.
-        complete(request, last.traces ?? [], own.signal, (traces) =>
-          setState({ answer: { ...last, traces }, query, range, running: false }),
+        complete(request, last.traces ?? [], own.signal, (latest) =>
+          setState((old) => ({
+            ...old,
+            answer: { ...old.answer, traces: old.answer.traces?.map((trace) => latest.get(trace.traceID) ?? trace) },
+          })),
         ).catch(() => {});
       } catch (failure) {
         if (!own.signal.aborted) {
@@ -90,13 +102,53 @@ export function useSearch(view: View, limit: number, run: number, restored?: Sea
         }
       }
     })();
-    return () => own.abort();
+    return () => {
+      own.abort();
+      control.current.abort();
+    };
   }, [view.q, view.since, view.start, view.end, view.order, view.tenant, limit, run, retries]);
   const cancel = () => {
     control.current.abort();
-    setState((old) => ({ ...old, running: false }));
+    setState((old) => ({ ...old, running: false, cancelled: true }));
   };
-  return [state, cancel];
+  const showMore = async () => {
+    const own = new AbortController();
+    control.current = own;
+    const { answer: before, query, range } = state;
+    const request = {
+      query: withKnown(query ?? '', view.order === 'longest'),
+      range,
+      limit: PAGE,
+      page: before.nextPage,
+    };
+    setState((old) => ({
+      ...old,
+      answer: { ...before, metrics: {} },
+      running: true,
+      cancelled: false,
+      failure: undefined,
+    }));
+    try {
+      let last: SearchAnswer = {};
+      for await (const answer of search(request, own.signal)) {
+        last = answer;
+        // Only whole pages are added, so that a cancelled one can be asked for again.
+        setState((old) => ({ ...old, answer: { ...old.answer, metrics: answer.metrics } }));
+      }
+      setState((old) => ({ ...old, answer: { ...last, traces: appended(old.answer, last) }, running: false }));
+    } catch (failure) {
+      if (!own.signal.aborted) {
+        setState((old) => ({ ...old, running: false, failure }));
+      }
+    }
+  };
+  return { state, cancel, showMore: () => void showMore() };
+}
+
+/** Parts of a trace that are stored far apart can be on two pages. */
+function appended({ traces = [] }: SearchAnswer, page: SearchAnswer): FoundTrace[] {
+  const known = new Set(traces.map(({ traceID }) => traceID));
+  return [...traces, ...(page.traces ?? []).filter(({ traceID }) => !known.has(traceID))];
 }
 
 /** Refetches recent traces, and updates their rows. No row is added or removed. */
@@ -104,7 +156,7 @@ async function complete(
   request: SearchRequest,
   found: FoundTrace[],
   signal: AbortSignal,
-  onChange: (traces: FoundTrace[]) => void,
+  onChange: (latest: Map<string, FoundTrace>) => void,
 ): Promise<void> {
   const young = found.filter((trace) => startMillis(trace) + nanosOf(trace) / 1e6 > Date.now() - YOUNG_MILLIS);
   const start = Math.floor(young.reduce((first, trace) => Math.min(first, startMillis(trace)), Infinity) / 1000);
@@ -112,13 +164,11 @@ async function complete(
     start: Math.max(request.range.start, Math.min(start, request.range.end - 1)),
     end: request.range.end,
   };
-  let traces = found;
   for (const millis of young.length > 0 ? AGAIN_MILLIS : []) {
     await new Promise((resolve) => setTimeout(resolve, millis));
     const latest = new Map(
       (await tracesOf({ ...request, range, limit: 2 * request.limit }, signal)).map((trace) => [trace.traceID, trace]),
     );
-    traces = traces.map((trace) => latest.get(trace.traceID) ?? trace);
-    onChange(traces);
+    onChange(latest);
   }
 }

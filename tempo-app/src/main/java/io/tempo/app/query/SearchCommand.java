@@ -48,6 +48,12 @@ final class SearchCommand extends ApiCommand {
             description = "also show up to this many matched spans per span set")
     private Integer spansPerSpanSet;
 
+    @Option(
+            names = "--page",
+            paramLabel = "TOKEN",
+            description = "go on where the same search has ended, with the token that it printed")
+    private String page = "first";
+
     private TypedQuery.Meant meant;
 
     @Override
@@ -66,12 +72,18 @@ final class SearchCommand extends ApiCommand {
                 .with("q", DetailsHint.addedTo(meant.query()))
                 .with(meant.range())
                 .with("limit", limit)
-                .with("spss", spansPerSpanSet);
+                .with("spss", spansPerSpanSet)
+                .with("page", page);
     }
 
     @Override
     List<String> advice(JsonNode answer, TempoApi api) {
-        return answer.path("traces").isEmpty() ? TypedQuery.suggestions(meant, api) : List.of();
+        if (answer.has("nextPage")) {
+            return List.of("for more, add --page " + answer.get("nextPage").asText());
+        }
+        return answer.path("traces").isEmpty() && page.equals("first")
+                ? TypedQuery.suggestions(meant, api)
+                : List.of();
     }
 
     @Override

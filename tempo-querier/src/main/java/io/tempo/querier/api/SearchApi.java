@@ -19,6 +19,7 @@ import io.tempo.querier.frontend.QueryContext;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.QueryWork;
 import io.tempo.querier.frontend.SearchAnswer;
+import io.tempo.querier.frontend.SearchPage;
 import io.tempo.querier.job.SearchTask;
 
 import java.time.Clock;
@@ -137,7 +138,10 @@ final class SearchApi {
                         timeout(),
                         explanation);
         return frontend.search(
-                query, task, soFar -> partial.changed(() -> message(soFar.get(), search, limit)));
+                query,
+                task,
+                search.page().map(PageToken::page).orElse(SearchPage.FIRST),
+                soFar -> partial.changed(() -> message(soFar.get(), search, limit)));
     }
 
     private Duration timeout() {
@@ -180,6 +184,9 @@ final class SearchApi {
                             ? trace.toBuilder().setDurationNanos(match.durationNanos()).build()
                             : trace);
         }
+        search.page()
+                .flatMap(token -> answer.next().map(token::at))
+                .ifPresent(next -> response.setNextPage(next.text()));
         return response.setMetrics(metrics(answer.work())).build();
     }
 

@@ -2,10 +2,12 @@ package io.tempo.querier.api;
 
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.search.Logfmt;
+import io.tempo.querier.frontend.SearchPage;
 
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -20,6 +22,7 @@ import java.util.OptionalLong;
  * @param spansPerSpanSet spans shown of each span set
  * @param cursor of an earlier answer, after which traces are to have arrived; 0 to get the first;
  *     empty if none is wanted
+ * @param page empty if the client does not ask for pages
  */
 record SearchParameters(
         Optional<String> query,
@@ -29,7 +32,8 @@ record SearchParameters(
         int limit,
         int spansPerSpanSet,
         OptionalLong cursor,
-        TimeWindow window) {
+        TimeWindow window,
+        Optional<PageToken> page) {
 
     static final String CURSOR = "cursor";
 
@@ -67,25 +71,46 @@ record SearchParameters(
                 parameters.text(CURSOR).isEmpty()
                         ? OptionalLong.empty()
                         : OptionalLong.of(parameters.number(CURSOR, Long.MAX_VALUE, 0));
-        // What has just arrived may be of any time.
-        TimeWindow window =
-                cursor.orElse(0) > 0 && !TimeWindow.isGiven(parameters)
-                        ? TimeWindow.ALL
-                        : TimeWindow.parse(
-                                parameters,
-                                now,
-                                search.queryBackendAfter(),
-                                config.queryEndCutoff(),
-                                maxDuration.isZero() ? search.maxDuration() : maxDuration);
+        Optional<String> pageText = parameters.text(PageToken.PARAMETER);
+        if (pageText.isPresent() && cursor.isPresent()) {
+            throw ApiException.badRequest(
+                    "page and cursor cannot be used together: give one of them");
+        }
+        Map<String, String> tags = tags(tagText);
+        int question = Objects.hash(query.orElse(""), tags, min, max);
+        Duration longest = maxDuration.isZero() ? search.maxDuration() : maxDuration;
+        SearchPage page = SearchPage.FIRST;
+        TimeWindow window;
+        if (pageText.isPresent() && !pageText.get().equals(PageToken.FIRST)) {
+            PageToken token = PageToken.parse(pageText.get(), question);
+            page = token.page();
+            window =
+                    TimeWindow.checked(
+                            token.window().startSeconds(), token.window().endSeconds(), longest);
+        } else if (cursor.orElse(0) > 0 && !TimeWindow.isGiven(parameters)) {
+            // What has just arrived may be of any time.
+            window = TimeWindow.ALL;
+        } else {
+            window =
+                    TimeWindow.parse(
+                            parameters,
+                            now,
+                            search.queryBackendAfter(),
+                            config.queryEndCutoff(),
+                            longest);
+        }
         return new SearchParameters(
                 query,
-                tags(tagText),
+                tags,
                 min,
                 max,
                 limit(parameters, search),
                 spansPerSpanSet(parameters, search),
                 cursor,
-                window);
+                window,
+                pageText.isPresent()
+                        ? Optional.of(new PageToken(question, window, page))
+                        : Optional.empty());
     }
 
     private static Map<String, String> tags(Optional<String> text) throws ApiException {

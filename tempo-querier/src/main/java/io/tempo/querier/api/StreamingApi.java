@@ -74,6 +74,7 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
         addMillis(parameters, "maxDuration", request.getMaxDurationMs());
         add(parameters, "limit", request.getLimit());
         add(parameters, "spss", request.getSpansPerSpanSet());
+        add(parameters, PageToken.PARAMETER, request.getPage());
         add(parameters, "start", request.getStart());
         add(parameters, "end", request.getEnd());
         stream(

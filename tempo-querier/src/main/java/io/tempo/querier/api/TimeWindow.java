@@ -69,7 +69,8 @@ record TimeWindow(long startSeconds, long endSeconds) {
                 : new TimeWindow(latest - recent.toSeconds(), latest);
     }
 
-    private static TimeWindow checked(long start, long end, Duration longest) throws ApiException {
+    /** A window, unless it is longer than {@code longest}; zero allows any. */
+    static TimeWindow checked(long start, long end, Duration longest) throws ApiException {
         if (!longest.isZero() && end - start > longest.toSeconds()) {
             throw ApiException.badRequest(
                     "the range from start="

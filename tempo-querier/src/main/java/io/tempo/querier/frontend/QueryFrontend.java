@@ -6,6 +6,8 @@ import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.core.search.TracePosition;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.traceql.metrics.PartialSeries;
@@ -23,6 +25,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.Predicate;
@@ -91,12 +94,26 @@ public final class QueryFrontend {
     /** The traces that match, in the order of the search. */
     public SearchAnswer search(QueryContext query, SearchTask task, PartialAnswers<SearchAnswer> partial)
             throws InterruptedException {
-        return answer(query, session -> search(session, task, partial));
+        return search(query, task, SearchPage.FIRST, partial);
+    }
+
+    /** Likewise, from where an earlier answer of the same search has ended. */
+    public SearchAnswer search(
+            QueryContext query,
+            SearchTask task,
+            SearchPage page,
+            PartialAnswers<SearchAnswer> partial)
+            throws InterruptedException {
+        return answer(query, session -> search(session, task, page, partial));
     }
 
     private SearchAnswer search(
-            QuerySession session, SearchTask task, PartialAnswers<SearchAnswer> partial)
+            QuerySession session,
+            SearchTask asked,
+            SearchPage page,
+            PartialAnswers<SearchAnswer> partial)
             throws InterruptedException {
+        SearchTask task = asked.after(page.after(), page.shown().size());
         TopTraces top = new TopTraces(task.order(), task.candidates(), () -> 0, Long.MAX_VALUE);
         SeenMoment seen = new SeenMoment(session.sources());
         List<PlannedJob> jobs =
@@ -117,26 +134,46 @@ public final class QueryFrontend {
                         top::thresholdNanos,
                         config.search().concurrentJobs(),
                         attempts(),
-                        newestFirst(jobs, () -> (double) top.size() / task.candidates()));
+                        newestFirst(jobs, task, () -> (double) top.size() / task.candidates()));
         session.run(
                 plan,
                 queue,
                 run ->
                         partial.changed(
-                                () -> new SearchAnswer(first(task, top), session.work(), 0)));
+                                () ->
+                                        new SearchAnswer(
+                                                first(asked, page, top),
+                                                session.work(),
+                                                0,
+                                                Optional.empty())));
+        PageAssembly assembled =
+                PageAssembly.of(
+                        asked,
+                        page,
+                        top.kept(),
+                        top.size() == task.candidates(),
+                        new WholeTraces(session, traces, asked));
         return new SearchAnswer(
-                new WholeTraces(session, traces, task).of(top.results()),
-                session.work(),
-                seen.orElse(task.since()));
+                assembled.traces(), session.work(), seen.orElse(task.since()), assembled.next());
     }
 
     /** The jobs on the newest data, which often have enough traces. */
-    private static RampUp newestFirst(List<PlannedJob> jobs, DoubleSupplier found) {
+    private static RampUp newestFirst(List<PlannedJob> jobs, SearchTask task, DoubleSupplier found) {
         int ofAnyTime = 0;
         while (ofAnyTime < jobs.size() && jobs.get(ofAnyTime).endNanos() == Long.MAX_VALUE) {
             ofAnyTime++;
         }
-        return rampUp(ofAnyTime + NEWEST_JOBS, found);
+        // Blocks that earlier pages have covered find nothing, and say nothing of the others.
+        long until =
+                task.after()
+                        .filter(_ -> task.order() == TraceOrder.NEWEST)
+                        .map(TracePosition::startNanos)
+                        .orElse(Long.MAX_VALUE);
+        return new RampUp(
+                ofAnyTime + NEWEST_JOBS,
+                RampUp.PATIENCE,
+                job -> job.job().scope().isStored() && job.startNanos() <= until,
+                found);
     }
 
     private static RampUp rampUp(int firstJobs, DoubleSupplier found) {
@@ -158,11 +195,11 @@ public final class QueryFrontend {
         return jobs;
     }
 
-    private static List<TraceMatch> first(SearchTask task, TopTraces top) {
-        List<TraceMatch> traces = top.results();
-        return traces.size() <= task.limits().traces()
-                ? traces
-                : traces.subList(0, task.limits().traces());
+    private static List<TraceMatch> first(SearchTask task, SearchPage page, TopTraces top) {
+        return top.results().stream()
+                .filter(trace -> !page.hasShown(trace.traceId()))
+                .limit(task.limits().traces())
+                .toList();
     }
 
     /**

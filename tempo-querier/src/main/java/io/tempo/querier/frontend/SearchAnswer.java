@@ -3,6 +3,7 @@ package io.tempo.querier.frontend;
 import io.tempo.core.search.TraceMatch;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The traces that match, in the order of the search.
@@ -10,5 +11,7 @@ import java.util.List;
  * @param work what was done for it
  * @param moment for {@link io.tempo.querier.job.SearchTask#since}, to find what arrives later; 0 if
  *     that is not known
+ * @param next the page after this one; empty if it is the last, or is not complete yet
  */
-public record SearchAnswer(List<TraceMatch> traces, QueryWork work, long moment) {}
+public record SearchAnswer(
+        List<TraceMatch> traces, QueryWork work, long moment, Optional<SearchPage> next) {}

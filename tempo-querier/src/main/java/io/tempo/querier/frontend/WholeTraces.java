@@ -14,9 +14,11 @@ import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TableVisitor;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -44,6 +46,7 @@ final class WholeTraces {
     private final QuerySession session;
     private final TraceLookup lookup;
     private final SearchTask task;
+    private final Set<TraceId> joined = new HashSet<>();
 
     WholeTraces(QuerySession session, TraceLookup lookup, SearchTask task) {
         this.session = session;
@@ -53,6 +56,16 @@ final class WholeTraces {
 
     /** The matches that come first in the search's order, those of split traces made anew. */
     List<TraceMatch> of(List<TraceMatch> found) throws InterruptedException {
+        return all(found).stream().limit(task.limits().traces()).toList();
+    }
+
+    /** The traces that were found to be split so far. */
+    Set<TraceId> split() {
+        return joined;
+    }
+
+    /** As {@link #of}, without the search's limit. */
+    List<TraceMatch> all(List<TraceMatch> found) throws InterruptedException {
         // Traces that are close in time are looked for in the same blocks.
         List<TraceMatch> matches = found.stream().sorted(TraceOrder.NEWEST.comparator()).toList();
         long matchBytes = matches.stream().mapToLong(TraceMatch::memoryBytes).sum();
@@ -66,13 +79,13 @@ final class WholeTraces {
                 if (shards == null) {
                     traces.add(match);
                 } else {
+                    joined.add(match.traceId());
                     traces.addAll(whole(match, shards, matchBytes));
                 }
             }
         }
         traces.sort(task.order().comparator());
-        int most = task.limits().traces();
-        return traces.size() > most ? List.copyOf(traces.subList(0, most)) : traces;
+        return traces;
     }
 
     /** The first matches, which are looked for together: each batch costs a round of jobs. */

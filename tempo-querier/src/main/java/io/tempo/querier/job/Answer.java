@@ -21,7 +21,8 @@ public sealed interface Answer {
     }
 
     /**
-     * The traces that match, the first in the order of the search.
+     * The traces that match, the first in the order of the search. One that was found in several
+     * parts is there twice, as {@link io.tempo.core.search.TopTraces#parts} says.
      *
      * @param moment when a partition of the span log was looked at; see {@link
      *     io.tempo.core.recent.RecentView#moment}. 0 for other places

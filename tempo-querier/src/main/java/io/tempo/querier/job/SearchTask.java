@@ -9,6 +9,7 @@ import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TagSearch;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceOrder;
+import io.tempo.core.search.TracePosition;
 import io.tempo.core.search.TraceSearch;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
@@ -17,6 +18,7 @@ import io.tempo.core.traceql.engine.SearchStats;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -40,6 +42,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
     private final long since;
     private final Predicate<TraceId> wanted;
+    private final Optional<TracePosition> after;
 
     /** What traces have to be like. */
     public sealed interface Question {
@@ -74,10 +77,16 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      * @throws io.tempo.core.traceql.TraceQlException if the query is none that finds spans
      */
     public SearchTask(Question question, Limits limits) {
-        this(question, limits, 0, id -> true);
+        this(question, limits, 0, id -> true, Optional.empty());
     }
 
-    private SearchTask(Question question, Limits limits, long since, Predicate<TraceId> wanted) {
+    private SearchTask(
+            Question question,
+            Limits limits,
+            long since,
+            Predicate<TraceId> wanted,
+            Optional<TracePosition> after) {
+        this.after = after;
         this.since = since;
         this.wanted = wanted;
         this.question = Objects.requireNonNull(question);
@@ -110,12 +119,37 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      * @param moment 0 for all traces
      */
     public SearchTask since(long moment) {
-        return new SearchTask(question, limits, moment, wanted);
+        return new SearchTask(question, limits, moment, wanted, after);
     }
 
     /** The same search among some traces only. */
     public SearchTask among(Predicate<TraceId> traces) {
-        return new SearchTask(question, limits, since, traces);
+        return new SearchTask(question, limits, since, traces, after);
+    }
+
+    /**
+     * The same search for a later page.
+     *
+     * @param position only traces and parts that come after it are found
+     * @param more traces beyond the limit, in place of those that earlier pages had
+     */
+    public SearchTask after(Optional<TracePosition> position, int more) {
+        if (position.equals(after) && more == 0) {
+            return this;
+        }
+        Limits wider =
+                new Limits(
+                        limits.startNanos,
+                        limits.endNanos,
+                        Math.clamp((long) limits.traces + more, 1, Integer.MAX_VALUE),
+                        limits.spansPerSpanSet,
+                        limits.maxBytes);
+        return new SearchTask(question, wider, since, wanted, position);
+    }
+
+    /** See {@link #after(Optional, int)}; empty for the first page. */
+    public Optional<TracePosition> after() {
+        return after;
     }
 
     /** See {@link #since(long)}; 0 for all traces. */
@@ -177,7 +211,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
     @Override
     public Object key() {
-        return List.of("search", question, limits.traces(), limits.spansPerSpanSet());
+        return List.of("search", question, limits.traces(), limits.spansPerSpanSet(), after);
     }
 
     @Override
@@ -190,7 +224,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                         control::isCancelled);
         TopTraces top =
                 new TopTraces(
-                        order, candidates(), control::floorNanos, limits.maxBytes(), wanted);
+                        order, candidates(), control::floorNanos, limits.maxBytes(), wanted, after);
         return new TableVisitor<>() {
             @Override
             public boolean readAhead(TraceTable table) {
@@ -221,7 +255,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
             @Override
             public Answer.Traces answer() {
-                return new Answer.Traces(top.results());
+                return new Answer.Traces(top.parts());
             }
         };
     }

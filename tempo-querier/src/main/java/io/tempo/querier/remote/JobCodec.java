@@ -25,6 +25,7 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.SeriesEncoding;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.Positions;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -38,6 +39,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 
 /** Jobs as messages. */
@@ -119,6 +121,7 @@ final class JobCodec {
                         .setSpansPerSpanSet(task.limits().spansPerSpanSet())
                         .setMaxBytes(task.limits().maxBytes())
                         .setSince(task.since());
+        task.after().map(Positions::encode).ifPresent(search::setAfter);
         switch (task.question()) {
             case SearchTask.Question.TraceQlQuery query -> search.setQuery(query.text());
             case SearchTask.Question.Tags tags ->
@@ -241,7 +244,12 @@ final class JobCodec {
                         message.getLimit(),
                         message.getSpansPerSpanSet(),
                         message.getMaxBytes()))
-                .since(message.getSince());
+                .since(message.getSince())
+                .after(
+                        message.hasAfter()
+                                ? Optional.of(Positions.decode(message.getAfter()))
+                                : Optional.empty(),
+                        0);
     }
 
     private static SeriesTask series(SeriesMessage message) {

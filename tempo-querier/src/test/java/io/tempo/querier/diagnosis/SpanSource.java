@@ -24,6 +24,7 @@ import io.tempo.querier.frontend.TraceColumns;
 import io.tempo.querier.job.JobWork;
 
 import java.util.List;
+import java.util.Optional;
 
 /** Traces that a test describes, searched by the real engine. */
 final class SpanSource implements TraceSource {
@@ -112,7 +113,8 @@ final class SpanSource implements TraceSource {
                                 () -> false),
                         top,
                         new SearchStats());
-        return new SearchAnswer(top.results(), new QueryWork(1, 1, 0, 0, JobWork.NONE), 0);
+        QueryWork work = new QueryWork(1, 1, 0, 0, JobWork.NONE);
+        return new SearchAnswer(top.results(), work, 0, Optional.empty());
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,8 @@ import java.util.function.Predicate;
 
 /**
  * Keeps the traces that come first in some order, up to a limit. Parts of one trace are merged.
- * Thread-safe.
+ * A trace competes with the position of its best part, so that the order in which parts are added
+ * does not decide which traces are kept. Thread-safe.
  *
  * <p>Whoever offers traces asks {@link #mayEnter} before building one, and can leave out whole
  * tables whose traces all rank below {@link #thresholdNanos}.
@@ -27,10 +29,28 @@ public final class TopTraces {
     private final LongSupplier floorNanos;
     private final Predicate<TraceId> wanted;
     private final long maxBytes;
-    private final Map<TraceId, TraceMatch> byId = new HashMap<>();
-    private final TreeSet<TraceMatch> ordered;
+    private final Optional<TracePosition> after;
+    private final Map<TraceId, Kept> byId = new HashMap<>();
+    private final TreeSet<Kept> ordered;
     private volatile long thresholdNanos;
     private long bytes;
+
+    /**
+     * A trace that is kept.
+     *
+     * @param best of its parts the one that comes first
+     * @param merged all of its parts
+     */
+    public record Kept(TraceMatch best, TraceMatch merged) {
+
+        private boolean hasParts() {
+            return best != merged;
+        }
+
+        private long memoryBytes() {
+            return merged.memoryBytes() + (hasParts() ? best.memoryBytes() : 0);
+        }
+    }
 
     /**
      * Keeps the newest traces.
@@ -48,25 +68,28 @@ public final class TopTraces {
      * @param maxBytes memory that the kept traces may take; see {@link AnswerTooLargeException}
      */
     public TopTraces(TraceOrder order, int limit, LongSupplier floorNanos, long maxBytes) {
-        this(order, limit, floorNanos, maxBytes, id -> true);
+        this(order, limit, floorNanos, maxBytes, id -> true, Optional.empty());
     }
 
     /**
      * As above, for some traces only.
      *
      * @param wanted tells them
+     * @param after only traces and parts that come after it {@link #mayEnter}
      */
     public TopTraces(
             TraceOrder order,
             int limit,
             LongSupplier floorNanos,
             long maxBytes,
-            Predicate<TraceId> wanted) {
+            Predicate<TraceId> wanted,
+            Optional<TracePosition> after) {
         if (limit < 1) {
             throw new IllegalArgumentException("a search keeps at least 1 trace, got " + limit);
         }
         this.order = order;
-        this.ordered = new TreeSet<>(order.comparator());
+        this.ordered = new TreeSet<>(Comparator.comparing(Kept::best, order.comparator()));
+        this.after = after;
         this.limit = limit;
         this.floorNanos = floorNanos;
         this.maxBytes = maxBytes;
@@ -91,7 +114,7 @@ public final class TopTraces {
     /**
      * A trace that ranks below this cannot enter any more, unless another part of it is kept
      * already; 0 as long as there is room. In nanoseconds, of what the order goes by: the start
-     * (unix time) or the duration. Never falls while nothing is merged.
+     * (unix time) or the duration. Never falls.
      */
     public long thresholdNanos() {
         long floor = floorNanos.getAsLong();
@@ -112,7 +135,7 @@ public final class TopTraces {
         };
     }
 
-    /** Whether a table may have traces that rank above the floor, by its statistics. */
+    /** Whether a table may have traces of a rank that is wanted, by its statistics. */
     public boolean mayGainFrom(TraceTable table) {
         Optional<Bounds> ranks =
                 switch (order) {
@@ -120,15 +143,22 @@ public final class TopTraces {
                     case LONGEST -> table.bounds(TraceTable.NumberField.TRACE_DURATION);
                     case RANDOM -> Optional.empty();
                 };
-        return ranks.isEmpty()
-                || ranks.get().min() < 0
-                || Long.compareUnsigned(ranks.get().max(), floorNanos()) >= 0;
+        if (ranks.isEmpty() || ranks.get().min() < 0) {
+            return true;
+        }
+        long ceiling = after.map(order::rank).orElse(-1L);
+        return Long.compareUnsigned(ranks.get().max(), floorNanos()) >= 0
+                && Long.compareUnsigned(ranks.get().min(), ceiling) <= 0;
     }
 
     /** Whether a trace would be kept if it were added now. */
     public boolean mayEnter(TraceId id, long startNanos, long durationNanos) {
         long rank = order.rankNanos(id, startNanos, durationNanos);
         if (Long.compareUnsigned(rank, floorNanos.getAsLong()) < 0 || !wanted.test(id)) {
+            return false;
+        }
+        if (after.isPresent()
+                && !order.isAfter(new TracePosition(id, startNanos, durationNanos), after.get())) {
             return false;
         }
         long threshold = thresholdNanos;
@@ -139,7 +169,7 @@ public final class TopTraces {
             if (byId.size() < limit || byId.containsKey(id)) {
                 return true;
             }
-            TraceMatch last = ordered.last();
+            TraceMatch last = ordered.last().best;
             return order.compare(
                             startNanos,
                             durationNanos,
@@ -157,18 +187,20 @@ public final class TopTraces {
      * @throws AnswerTooLargeException if the kept traces take more memory than they may
      */
     public synchronized void add(TraceMatch trace) {
-        TraceMatch known = byId.get(trace.traceId());
-        TraceMatch merged = known == null ? trace : known.merge(trace);
+        Kept known = byId.get(trace.traceId());
+        Kept kept = new Kept(trace, trace);
         if (known != null) {
             ordered.remove(known);
             bytes -= known.memoryBytes();
+            boolean isBetter = order.comparator().compare(trace, known.best) < 0;
+            kept = new Kept(isBetter ? trace : known.best, known.merged.merge(trace));
         }
-        byId.put(merged.traceId(), merged);
-        ordered.add(merged);
-        bytes += merged.memoryBytes();
+        byId.put(trace.traceId(), kept);
+        ordered.add(kept);
+        bytes += kept.memoryBytes();
         if (ordered.size() > limit) {
-            TraceMatch last = ordered.pollLast();
-            byId.remove(last.traceId());
+            Kept last = ordered.pollLast();
+            byId.remove(last.best.traceId());
             bytes -= last.memoryBytes();
         }
         if (bytes > maxBytes) {
@@ -180,7 +212,7 @@ public final class TopTraces {
                             + " bytes already; ask for fewer traces (limit) or fewer spans of each"
                             + " (spss)");
         }
-        thresholdNanos = ordered.size() == limit ? rank(ordered.last()) : 0;
+        thresholdNanos = ordered.size() == limit ? rank(ordered.last().best) : 0;
     }
 
     private long rank(TraceMatch trace) {
@@ -199,6 +231,23 @@ public final class TopTraces {
 
     /** The traces kept now, in order. */
     public synchronized List<TraceMatch> results() {
-        return new ArrayList<>(ordered);
+        return ordered.stream().map(Kept::merged).sorted(order.comparator()).toList();
+    }
+
+    /** The traces kept now, in the order of their best parts. */
+    public synchronized List<Kept> kept() {
+        return List.copyOf(ordered);
+    }
+
+    /** What to {@link #add} to another instance: each trace, after its best part if it has more. */
+    public synchronized List<TraceMatch> parts() {
+        List<TraceMatch> parts = new ArrayList<>(ordered.size());
+        for (Kept kept : ordered) {
+            if (kept.hasParts()) {
+                parts.add(kept.best);
+            }
+            parts.add(kept.merged);
+        }
+        return parts;
     }
 }

@@ -132,6 +132,23 @@ public enum TraceOrder {
         return comparator;
     }
 
+    /** Whether one position comes strictly after another. */
+    public boolean isAfter(TracePosition a, TracePosition b) {
+        return compare(
+                        a.startNanos(),
+                        a.durationNanos(),
+                        a.traceId(),
+                        b.startNanos(),
+                        b.durationNanos(),
+                        b.traceId())
+                > 0;
+    }
+
+    /** The rank of a position, unsigned; higher ones come first. */
+    public long rank(TracePosition position) {
+        return rankNanos(position.traceId(), position.startNanos(), position.durationNanos());
+    }
+
     /** As {@link #comparator}. */
     int compare(
             long startA, long durationA, TraceId idA, long startB, long durationB, TraceId idB) {
