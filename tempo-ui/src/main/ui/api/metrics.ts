@@ -1,6 +1,7 @@
 import { reportPartial } from '../state/partial';
 import type { Range } from '../state/range';
 import { askJson } from './client';
+import { cannotStream, stream } from './stream';
 import { literalOf, textOf, type Attribute } from './values';
 
 export interface Exemplar {
@@ -23,6 +24,13 @@ export interface MetricsAnswer {
   series?: Series[];
   /** The reason if the response is incomplete. */
   message?: string;
+  metrics?: Progress;
+}
+
+/** How far a query is. */
+export interface Progress {
+  completedJobs?: number;
+  totalJobs?: number;
 }
 
 /** The unit of the values of a metrics query. */
@@ -30,6 +38,8 @@ export type Unit = 'seconds' | 'nanoseconds' | 'per second' | 'count' | 'share';
 
 const ROUND = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];
 const MOST_STEPS = 90;
+/** A query over more than this may take long enough to show its progress. */
+const LONG_SECONDS = 6 * 3600;
 
 async function askMetrics(
   route: 'query' | 'query_range',
@@ -43,6 +53,39 @@ async function askMetrics(
   return answer;
 }
 
+/** As a range query, but it reports its progress, and the server's time limit for requests does not apply. */
+async function streamMetrics(
+  parameters: { q: string; start: number; end: number; step: number },
+  signal: AbortSignal,
+  onProgress: (progress: Progress) => void,
+): Promise<MetricsAnswer> {
+  const nanos = (seconds: number) => `${seconds}000000000`;
+  const { q: query, start, end, step } = parameters;
+  const request = { query, start: nanos(start), end: nanos(end), step: nanos(step) };
+  const series = new Map<string, Series>();
+  let progress = '';
+  try {
+    for await (const message of stream<MetricsAnswer>('MetricsQueryRange', request, signal)) {
+      // The whole answer comes last, in one or more messages with the same progress.
+      if (JSON.stringify(message.metrics) !== progress) {
+        progress = JSON.stringify(message.metrics);
+        series.clear();
+      }
+      message.series?.forEach((one) => series.set(JSON.stringify(one.labels), one));
+      if (message.message) {
+        reportPartial(message.message);
+      }
+      onProgress(message.metrics ?? {});
+    }
+  } catch (failure) {
+    if (cannotStream(failure)) {
+      return askMetrics('query_range', parameters, signal);
+    }
+    throw failure;
+  }
+  return { series: [...series.values()] };
+}
+
 /**
  * Series over exactly a range, in steps of a round length. The server rounds the start down and omits an incomplete
  * step, so the partial steps at both ends are requested separately.
@@ -52,6 +95,7 @@ export async function seriesOf(
   range: Range,
   signal?: AbortSignal,
   step = stepOf(range),
+  onProgress?: (progress: Progress) => void,
 ): Promise<MetricsAnswer> {
   const first = Math.min(range.end, Math.ceil(range.start / step) * step);
   const last = Math.max(first, (Math.ceil(Math.min(range.end, Date.now() / 1000) / step) - 1) * step);
@@ -64,8 +108,13 @@ export async function seriesOf(
     };
   };
   const whole = async (): Promise<MetricsAnswer> => {
-    const answer =
-      last > first ? await askMetrics('query_range', { q: query, start: first, end: last, step }, signal) : {};
+    if (last <= first) {
+      return {};
+    }
+    const parameters = { q: query, start: first, end: last, step };
+    const answer = await (signal && onProgress && last - first > LONG_SECONDS
+      ? streamMetrics(parameters, signal, onProgress)
+      : askMetrics('query_range', parameters, signal));
     return {
       series: answer.series?.map((one) => ({
         ...one,

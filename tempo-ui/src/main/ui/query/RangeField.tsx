@@ -12,6 +12,8 @@ const LENGTHS: Record<string, string> = {
   '6h': 'Last 6 hours',
   '1d': 'Last day',
   '7d': 'Last 7 days',
+  '14d': 'Last 14 days',
+  '30d': 'Last 30 days',
 };
 
 /** The time range to search: relative to now, or absolute. */

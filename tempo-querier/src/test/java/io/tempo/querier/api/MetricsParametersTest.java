@@ -26,8 +26,8 @@ class MetricsParametersTest {
     private static final long SECOND = 1_000_000_000L;
     private static final Instant NOW = Instant.ofEpochSecond(1_767_225_607, 123_456_789);
     private static final long NOW_NANOS = 1_767_225_607_123_456_789L;
-    private static final QueryFrontendConfig DEFAULTS = ConfigLoader.defaults().queryFrontend();
-    private static final QueryFrontendConfig ANY_DURATION = config("metrics: {max_duration: 0s}");
+    private static final QueryFrontendConfig ONE_DAY = config("metrics: {max_duration: 24h}");
+    private static final QueryFrontendConfig ANY_DURATION = ConfigLoader.defaults().queryFrontend();
 
     private static MetricsParameters range(QueryFrontendConfig config, String query)
             throws ApiException {
@@ -35,12 +35,12 @@ class MetricsParametersTest {
     }
 
     private static MetricsParameters range(String query) throws ApiException {
-        return range(DEFAULTS, "q=x&" + query);
+        return range(ONE_DAY, "q=x&" + query);
     }
 
     private static MetricsParameters instant(String query) throws ApiException {
         return MetricsParameters.parseInstant(
-                parameters("q=x&" + query), DEFAULTS, Duration.ZERO, NOW);
+                parameters("q=x&" + query), ONE_DAY, Duration.ZERO, NOW);
     }
 
     private static Parameters parameters(String query) {
@@ -122,8 +122,8 @@ class MetricsParametersTest {
 
     @Test
     void theOlderNameOfTheQueryIsReadWhereTheNewerIsMissing() throws ApiException {
-        assertThat(range(DEFAULTS, "query=a").query()).isEqualTo("a");
-        assertThat(range(DEFAULTS, "query=a&q=b").query()).isEqualTo("b");
+        assertThat(range(ONE_DAY, "query=a").query()).isEqualTo("a");
+        assertThat(range(ONE_DAY, "query=a&q=b").query()).isEqualTo("b");
     }
 
     @Test
@@ -173,7 +173,7 @@ class MetricsParametersTest {
 
     @Test
     void aQueryIsRequired() {
-        assertThatThrownBy(() -> range(DEFAULTS, "step=15"))
+        assertThatThrownBy(() -> range(ONE_DAY, "step=15"))
                 .isInstanceOf(ApiException.class)
                 .hasMessageContaining("invalid q");
     }
@@ -184,7 +184,7 @@ class MetricsParametersTest {
         assertThatThrownBy(
                         () ->
                                 MetricsParameters.parseRange(
-                                        parameters, DEFAULTS, Duration.ofHours(1), NOW))
+                                        parameters, ONE_DAY, Duration.ofHours(1), NOW))
                 .hasMessageContaining("1h0m0s");
     }
 
@@ -207,7 +207,7 @@ class MetricsParametersTest {
                         + "&exemplars="
                         + encoded(exemplars);
         try {
-            range(DEFAULTS, query);
+            range(ONE_DAY, query);
         } catch (ApiException e) {
             assertThat(e.status().code()).isEqualTo(400);
             assertThat(e.getMessage()).hasSizeLessThan(500);

@@ -83,7 +83,7 @@ class FilesTest {
                                     assertThat(policy)
                                             .contains("frame-ancestors 'self' https://a.example"));
             assertThat(text(tempo.get("/tracing/ui/settings")))
-                    .contains("\"metricsSeconds\":86400");
+                    .contains("\"metricsSeconds\":0");
         }
     }
 

@@ -31,6 +31,17 @@ class SearchTest {
     }
 
     @Test
+    void showMoreAddsTheNextPageOfTwoWeeks(Browser browser, RunningTempo tempo) {
+        browser.open(tempo.address("/ui/?limit=15&since=14d"));
+        browser.see(".summary", "15 traces, the newest of 40");
+        browser.click(".more button", "Show more");
+        browser.see(".summary b", "40 traces");
+
+        browser.open(tempo.address("/ui/?since=14d&q=%7B%7D%20%7C%20count_over_time()"));
+        browser.see(".measured", "count_over_time()");
+    }
+
+    @Test
     void aQueryHasColumnsIsSavedAndMeasured(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/"));
         browser.click("#query", "");
