@@ -76,8 +76,8 @@ class QueryCommandTest {
             quoteCharacter = '"',
             textBlock =
                     """
-                    search;{ name = "a+b" }                     -> /api/search?q={ name = "a+b" } with (details=true)&start=100&end=200&limit=20
-                    search;{};--limit;5;--spss;7                -> /api/search?q={} with (details=true)&start=100&end=200&limit=5&spss=7
+                    search;{ name = "a+b" }                     -> /api/search?q={ name = "a+b" } with (details=true)&start=100&end=200&limit=20&page=first
+                    search;{};--limit;5;--spss;7;--page;DQ-_    -> /api/search?q={} with (details=true)&start=100&end=200&limit=5&spss=7&page=DQ-_
                     tags                                        -> /api/v2/search/tags?start=100&end=200
                     tags;--scope;span;--query;{};--limit;9      -> /api/v2/search/tags?scope=span&q={}&start=100&end=200&limit=9
                     values;span.a/b c                           -> /api/v2/search/tag/span.a/b c/values?start=100&end=200
@@ -93,6 +93,12 @@ class QueryCommandTest {
         URI uri = asked.getFirst();
         assertThat(uri.getPath() + "?" + uri.getQuery()).isEqualTo(target.replace(" with (", "\nwith ("));
         assertThat(uri.getRawQuery()).doesNotContain("+", " ");
+    }
+
+    @Test
+    void aSearchSaysHowToGoOn() {
+        body = "{\"traces\":[],\"nextPage\":\"DQ-_\"}";
+        assertThat(query("search", "{}").err()).contains("for more, add --page DQ-_");
     }
 
     @Test

@@ -84,7 +84,10 @@ record PageToken(int question, TimeWindow window, SearchPage page) {
                         .setEndSeconds((int) window.endSeconds());
         page.after().map(Positions::encode).ifPresent(message::setAfter);
         page.shown()
-                .forEach(shown -> message.addShown(shown.hash()).addLowestRanks(shown.lowestRank()));
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(message.build().toByteArray());
+                .forEach(
+                        shown -> message.addShown(shown.hash()).addLowestRanks(shown.lowestRank()));
+        return Base64.getUrlEncoder()
+                .withoutPadding()
+                .encodeToString(message.build().toByteArray());
     }
 }

@@ -38,9 +38,11 @@ record PageAssembly(List<TraceMatch> traces, Optional<SearchPage> next) {
                         .filter(trace -> !page.hasShown(trace.traceId()))
                         .toList();
         // Later pages use no reserve, so that each of them moves the position on.
-        int taken = Math.min(fresh.size(), page.equals(SearchPage.FIRST) ? task.candidates() : limit);
+        int taken =
+                Math.min(fresh.size(), page.equals(SearchPage.FIRST) ? task.candidates() : limit);
         List<TraceMatch> matching = whole.all(fresh.subList(0, taken));
-        List<TraceMatch> traces = List.copyOf(matching.subList(0, Math.min(limit, matching.size())));
+        List<TraceMatch> traces =
+                List.copyOf(matching.subList(0, Math.min(limit, matching.size())));
         Set<TraceId> left = new HashSet<>();
         Stream.concat(matching.stream().skip(limit), fresh.stream().skip(taken))
                 .forEach(trace -> left.add(trace.traceId()));

@@ -36,8 +36,13 @@ final class SearchPagesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "newest, 1, false", "newest, 7, false", "newest, 7, true", "newest, 60, false",
-        "duration, 1, false", "duration, 7, false", "random, 7, true"
+        "newest, 1, false",
+        "newest, 7, false",
+        "newest, 7, true",
+        "newest, 60, false",
+        "duration, 1, false",
+        "duration, 7, false",
+        "random, 7, true"
     })
     void everyTraceIsOnExactlyOnePage(String order, int limit, boolean compacts) throws Exception {
         Random random = new Random(Seeds.ofRun() + limit);
@@ -46,7 +51,7 @@ final class SearchPagesTest {
         kit.results.resize(1 << 24);
         for (int trace = 1; trace <= TRACES; trace++) {
             for (int part = random.nextInt(3); part >= 0; part--) {
-                long start = (Golden.START_SECONDS + 10 * random.nextInt(30)) * SECOND;
+                long start = (Golden.START_SECONDS + 10L * random.nextInt(30)) * SECOND;
                 String name = part == 0 || random.nextBoolean() ? "wanted" : "other";
                 spans.add(
                         new Span(

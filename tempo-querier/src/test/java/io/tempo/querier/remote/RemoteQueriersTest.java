@@ -10,6 +10,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.search.AnswerTooLargeException;
+import io.tempo.core.search.TraceMatch;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestServers;
@@ -17,7 +18,11 @@ import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.querier.Querier;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LocalWorkers;
+import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.SearchAnswer;
+import io.tempo.querier.frontend.SearchPage;
 import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.SearchTask;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,6 +35,7 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -98,6 +104,11 @@ final class RemoteQueriersTest {
 
     private JobPuller querier(JobRunner runner, int slots, int scans, int maxMessage)
             throws IOException {
+        return querier(runner, slots, scans, 0, maxMessage);
+    }
+
+    private JobPuller querier(JobRunner runner, int slots, int scans, int waiting, int maxMessage)
+            throws IOException {
         GrpcClientConfig config =
                 ConfigLoader.fromYaml(
                                 "querier: {frontend_worker: {grpc_client_config:"
@@ -109,7 +120,12 @@ final class RemoteQueriersTest {
         channels.add(own);
         return new JobPuller(
                 new JobPuller.Settings(
-                        Endpoint.parse(address), "test", slots, scans, config.backoffConfig()),
+                        Endpoint.parse(address),
+                        "test",
+                        slots,
+                        scans,
+                        waiting,
+                        config.backoffConfig()),
                 own,
                 runner,
                 workers);
@@ -158,6 +174,46 @@ final class RemoteQueriersTest {
             assertThat(most).hasValue(1);
             assertThat(querier.isConnected()).isTrue();
         }
+    }
+
+    @Test
+    void scansThatWaitForABucketAreUnderWayTogether() throws Exception {
+        Querier real = new Querier(kit.store);
+        AtomicInteger begun = new AtomicInteger();
+        JobRunner waiting =
+                (job, control) -> {
+                    begun.incrementAndGet();
+                    Eventually.until("all have begun", () -> begun.get() >= FrontendKit.BLOCKS);
+                    return real.run(job, control);
+                };
+        try (var _ = querier(waiting, 1, 1, FrontendKit.BLOCKS, MAX_MESSAGE)) {
+            assertThat(kit.seriesText("{ } | rate()")).contains("samples");
+        }
+    }
+
+    @Test
+    void resultsAreCachedForOtherRangesAndComeInPages() throws Exception {
+        kit.results.resize(1 << 24);
+        try (var _ = querier(new Querier(kit.store), 2, MAX_MESSAGE)) {
+            List<TraceMatch> traces = new ArrayList<>();
+            Optional<SearchPage> page = Optional.of(SearchPage.FIRST);
+            while (page.isPresent()) {
+                SearchAnswer answer = search(FrontendKit.search("{ }", 150), page.get());
+                traces.addAll(answer.traces());
+                page = answer.next();
+            }
+            SearchTask all = FrontendKit.search("{ }", 1000);
+            assertThat(traces).isEqualTo(search(all, SearchPage.FIRST).traces());
+            SearchTask wider =
+                    new SearchTask(
+                            all.question(),
+                            new SearchTask.Limits(1, all.endNanos() + 1, 1000, 3, 1L << 40));
+            assertThat(search(wider, SearchPage.FIRST).work().work().bytes()).isZero();
+        }
+    }
+
+    private SearchAnswer search(SearchTask task, SearchPage page) throws InterruptedException {
+        return kit.frontend.search(FrontendKit.query(), task, page, PartialAnswers.unwanted());
     }
 
     @Test

@@ -82,8 +82,7 @@ class FilesTest {
                             policy ->
                                     assertThat(policy)
                                             .contains("frame-ancestors 'self' https://a.example"));
-            assertThat(text(tempo.get("/tracing/ui/settings")))
-                    .contains("\"metricsSeconds\":0");
+            assertThat(text(tempo.get("/tracing/ui/settings"))).contains("\"metricsSeconds\":0");
         }
     }
 

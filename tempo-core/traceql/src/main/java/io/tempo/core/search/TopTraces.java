@@ -15,8 +15,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Keeps the traces that come first in some order, up to a limit. Parts of one trace are merged.
- * A trace competes with the position of its best part, so that the order in which parts are added
+ * Keeps the traces that come first in some order, up to a limit. Parts of one trace are merged. A
+ * trace competes with the position of its best part, so that the order in which parts are added
  * does not decide which traces are kept. Thread-safe.
  *
  * <p>Whoever offers traces asks {@link #mayEnter} before building one, and can leave out whole
@@ -44,7 +44,7 @@ public final class TopTraces {
     public record Kept(TraceMatch best, TraceMatch merged) {
 
         private boolean hasParts() {
-            return best != merged;
+            return !best.equals(merged);
         }
 
         private long memoryBytes() {

@@ -62,6 +62,9 @@ public enum TraceOrder {
     private static final String HINT = "order";
 
     private final String word;
+
+    // The comparator has no state.
+    @SuppressWarnings("ImmutableEnumChecker")
     private final Comparator<TraceMatch> comparator =
             (a, b) ->
                     compare(
@@ -115,7 +118,9 @@ public enum TraceOrder {
         return (Long.MAX_VALUE - randomRank(id) + 1) / (double) Long.MAX_VALUE;
     }
 
-    /** Uniform from 1 to {@link Long#MAX_VALUE}, also for ids that count up or begin with a time. */
+    /**
+     * Uniform from 1 to {@link Long#MAX_VALUE}, also for ids that count up or begin with a time.
+     */
     private static long randomRank(TraceId id) {
         return mix(mix(id.high()) + id.low()) >>> 1 | 1;
     }
