@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 /**
  * Which row groups of a query's stored blocks still have to be scanned. It begins with all, and
@@ -132,14 +133,21 @@ final class BlockSelection {
     /** Asks some files side by side, as {@link IndexReads#each}. */
     <R> List<Optional<R>> read(List<IndexedBlocks> files, IndexReads.Read<IndexedBlocks, R> read)
             throws InterruptedException {
+        return read(files, IndexedBlocks::file, read);
+    }
+
+    /** Likewise, for pieces of work of which a file may have several. */
+    <T, R> List<Optional<R>> read(
+            List<T> items, Function<T, IndexFile> fileOf, IndexReads.Read<T, R> read)
+            throws InterruptedException {
         return new IndexReads(query)
                 .each(
-                        files,
+                        items,
                         each -> {
                             try {
                                 return read.apply(each);
                             } catch (IOException e) {
-                                indexes.forget(each.file());
+                                indexes.forget(fileOf.apply(each));
                                 throw e;
                             }
                         });

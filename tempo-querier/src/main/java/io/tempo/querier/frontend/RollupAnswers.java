@@ -39,41 +39,51 @@ final class RollupAnswers {
             return;
         }
         List<IndexedBlocks> files = selection.indexed();
+        List<Optional<List<Work>>> planned = selection.read(files, file -> plan(query.get(), file));
+        // Batch by batch, so that a long query shows progress and is not given up as hanging.
+        List<Work> work = planned.stream().flatMap(Optional::stream).flatMap(List::stream).toList();
         Sum sum = new Sum(all);
         List<Optional<Boolean>> outcomes;
         try {
-            outcomes = selection.read(files, file -> read(query.get(), file, sum));
+            outcomes = selection.read(work, each -> each.blocks.file(), each -> read(each, sum));
         } finally {
             sum.close();
         }
         for (int f = 0; f < files.size(); f++) {
-            for (Block block : files.get(f).blocks()) {
+            String reason = planned.get(f).isPresent() ? TOO_COARSE : BlockSelection.UNUSABLE;
+            files.get(f).blocks().forEach(block -> selection.scanned(block.meta(), reason));
+        }
+        for (int w = 0; w < work.size(); w++) {
+            for (Block block : work.get(w).blocks.blocks()) {
                 if (sum.has(block)) {
                     selection.answered(block.meta(), "rollup");
-                } else {
-                    selection.scanned(
-                            block.meta(),
-                            outcomes.get(f).isPresent() ? TOO_COARSE : BlockSelection.UNUSABLE);
+                } else if (outcomes.get(w).isEmpty()) {
+                    selection.scanned(block.meta(), BlockSelection.UNUSABLE);
                 }
             }
         }
     }
 
-    private boolean read(RollupQuery query, IndexedBlocks file, Sum sum) throws IOException {
+    /** A batch, and the blocks of its file. */
+    private record Work(IndexedBlocks blocks, RollupQuery.Batch batch) {}
+
+    private static List<Work> plan(RollupQuery query, IndexedBlocks file) throws IOException {
         BitSet members = new BitSet();
         file.blocks().forEach(block -> members.set(block.member()));
-        for (RollupQuery.Batch batch : query.plan(file.file(), members)) {
-            int kib = Math.clamp(batch.memoryBytes() / KIB, 1, totalKib);
-            memoryKib.acquireUninterruptibly(kib);
-            try {
-                if (sum.isOpen()) {
-                    sum.add(file, batch.read());
-                }
-            } catch (SeriesLimitException e) {
-                sum.fail(e);
-            } finally {
-                memoryKib.release(kib);
+        return query.plan(file.file(), members).stream().map(b -> new Work(file, b)).toList();
+    }
+
+    private boolean read(Work work, Sum sum) throws IOException {
+        int kib = Math.clamp(work.batch.memoryBytes() / KIB, 1, totalKib);
+        memoryKib.acquireUninterruptibly(kib);
+        try {
+            if (sum.isOpen()) {
+                sum.add(work.blocks, work.batch.read());
             }
+        } catch (SeriesLimitException e) {
+            sum.fail(e);
+        } finally {
+            memoryKib.release(kib);
         }
         return true;
     }

@@ -15,7 +15,8 @@ enum Layer {
     STEP_SKETCHES(150, Precision.SKETCH),
     STEP_HISTOGRAMS(150, Precision.POWERS_OF_TWO),
     STEP_COUNTS(150, Precision.NONE),
-    HOUR_SKETCHES(3600, Precision.SKETCH);
+    HOUR_SKETCHES(3600, Precision.SKETCH),
+    HOUR_HISTOGRAMS(3600, Precision.POWERS_OF_TWO);
 
     static final long SECOND_NANOS = 1_000_000_000L;
     static final long HOUR_NANOS = 3600 * SECOND_NANOS;
@@ -43,7 +44,7 @@ enum Layer {
             case SECOND_SKETCHES -> List.of(STEP_SKETCHES);
             case STEP_SKETCHES -> List.of(HOUR_SKETCHES, STEP_HISTOGRAMS);
             case STEP_HISTOGRAMS -> List.of(STEP_COUNTS);
-            case SECOND_COUNTS, STEP_COUNTS, HOUR_SKETCHES -> List.of();
+            case SECOND_COUNTS, STEP_COUNTS, HOUR_SKETCHES, HOUR_HISTOGRAMS -> List.of();
         };
     }
 }

@@ -25,16 +25,15 @@ public final class RollupPart implements IndexPart {
     /** Creates the part; it has no state. */
     public RollupPart() {}
 
-    /** The number of a page of {@link #SECTIONS}; -1 if the section is never stored. */
+    /** The number of a page of {@link #SECTIONS}; -1 if the file has none for the section. */
     static int page(IndexFile file, int member, Section section) {
         int number = Section.number(section);
-        return number < 0 ? -1 : number * file.members().size() + member;
+        int page = number * file.members().size() + member;
+        return number < 0 || page >= file.pageCount(SECTIONS) ? -1 : page;
     }
 
     static boolean isIn(IndexFile file) {
-        int members = file.members().size();
-        return file.pageCount(DIRECTORIES) == members
-                && file.pageCount(SECTIONS) == members * Section.ALL.size();
+        return file.pageCount(DIRECTORIES) == file.members().size();
     }
 
     @Override
@@ -69,10 +68,12 @@ public final class RollupPart implements IndexPart {
     }
 
     private static long bytes(List<IndexFile> blocks, int from, int to) {
-        return blocks.stream()
-                .filter(RollupPart::isIn)
-                .mapToLong(block -> bytes(block, from, to))
-                .sum();
+        return blocks.stream().mapToLong(block -> bytes(block, from, end(block, from, to))).sum();
+    }
+
+    /** The end of those of some sections that the index of a block has. */
+    private static int end(IndexFile block, int from, int to) {
+        return Math.clamp(block.pageCount(SECTIONS), from, to);
     }
 
     /** Copies some sections with one read of each block. A single one may exceed the memory. */
@@ -83,10 +84,12 @@ public final class RollupPart implements IndexPart {
             for (int b = 0; b < blocks.size(); b++) {
                 if (section == from) {
                     IndexFile block = blocks.get(b);
-                    pages.add(isIn(block) ? block.pages(SECTIONS, from, to) : List.of());
+                    int end = end(block, from, to);
+                    pages.add(end > from ? block.pages(SECTIONS, from, end) : List.of());
                 }
                 List<ByteBuffer> own = section == to - 1 ? pages.set(b, null) : pages.get(b);
-                out.page(SECTIONS, own.isEmpty() ? new byte[0] : content(own.get(section - from)));
+                int at = section - from;
+                out.page(SECTIONS, at < own.size() ? content(own.get(at)) : new byte[0]);
             }
         }
     }

@@ -37,12 +37,12 @@ sealed interface Section {
     /** The sections for the first screens of the web UI and of Traces Drilldown. */
     List<Section> BASIC = basic();
 
-    /** The sections for other steps and for edges inside cells. They are larger. */
+    /** The sections for other steps and for edges inside cells, and those that only save time. */
     List<Section> FINE = fine();
 
     /**
      * All sections in their stored order. It is also the order of their importance, in which they
-     * are kept while the size budget lasts.
+     * are kept while the size budget lasts. New ones are appended: a file may have fewer or more.
      */
     List<Section> ALL = Stream.concat(BASIC.stream(), FINE.stream()).toList();
 
@@ -82,6 +82,9 @@ sealed interface Section {
         }
         add(all, EXTERNAL_CALLS, 0, SECOND_SKETCHES);
         add(all, CALLS, 0, SECOND_SKETCHES);
+        for (int tier = ROOTS; tier <= INNER; tier++) {
+            add(all, OPERATIONS, tier, Layer.HOUR_HISTOGRAMS);
+        }
         return List.copyOf(all);
     }
 

@@ -109,6 +109,19 @@ class RollupTest {
     }
 
     @Test
+    void aDayFileServesItsOtherBlocksIfOneHasNoRollup() throws IOException {
+        index(traces(100, _ -> "GET").columns());
+        TestSpans months = new TestSpans();
+        for (int hour = 1; hour < 3000; hour++) {
+            months.begin(hour, 1, 0).time(MIDNIGHT + (1 - hour) * HOUR + 1, 5).end();
+        }
+        index(months.columns());
+        TimeAxis axis = TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, HOUR);
+
+        assertThat(blocks.compare(blocks.dayFile(), "{ } | rate()", axis)).isOne();
+    }
+
+    @Test
     void namesWithIdsAreLeftOutAndServicesStay() throws IOException {
         IndexFile file = index(traces(3000, t -> "GET /orders/" + t).columns());
         TimeAxis axis = TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, HOUR);
