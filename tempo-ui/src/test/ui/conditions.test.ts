@@ -1,4 +1,5 @@
 import { conditionsOf, narrowed, traceIdIn } from '../../main/ui/query/conditions';
+import { marksFor } from '../../main/ui/query/marks';
 import { equal, test } from './testing';
 
 const FAILED = { field: 'status', operator: '=', value: 'error' };
@@ -55,4 +56,17 @@ test('a trace id is known in what people copy', () => {
     [traceIdIn('deadbeefdeadbeef'.slice(0, 12)), traceIdIn('cart'), traceIdIn(`{ trace:id = "${id}" }`)],
     [undefined, undefined, undefined],
   );
+});
+
+test('a trace marks the matches of a search with a filter that single spans can meet', () => {
+  equal(
+    marksFor('{ words(`"read timeout" bank`) && kind = client } | select(name)'),
+    '{ (words("\\"read timeout\\"") || words("bank")) && kind = client }',
+  );
+  equal(marksFor('{ name = "a" && trace:duration > 1s && (kind = server || nestedSetParent < 0) }'), '{ name = "a" }');
+  equal(['', '{ status = error && nestedSetParent < 0 }', '{ } >> { }'].map(marksFor), [
+    undefined,
+    undefined,
+    undefined,
+  ]);
 });

@@ -2,13 +2,13 @@ import type { ErrorOrigin } from '../api/cause';
 import { visible } from '../api/values';
 import { Service } from './Parts';
 
-/** One line about a failed span: where it failed, and with which exception and message. */
-export function Failure({ origin, handled = false }: { origin: ErrorOrigin; handled?: boolean }) {
+/** One line about a failed span: where it failed, and with which exception and message. Only a cause has no label. */
+export function Failure({ origin, label }: { origin: ErrorOrigin; label?: string }) {
   const { serviceName, name, exceptionType, message, peer } = origin;
   return (
     <>
-      {handled ? (
-        <span class="hint">Handled</span>
+      {label ? (
+        <span class="hint">{label}</span>
       ) : (
         <span class="cross" role="img" aria-label="Cause">
           ✕

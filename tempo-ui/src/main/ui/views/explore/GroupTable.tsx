@@ -178,7 +178,7 @@ function Row({ view, by, spans, range, group, most }: Props & { group: Group; mo
           link(
             { p: 'changes', against: 'before', q: inside, start: String(range.start), end: String(range.end) },
             'What changed?',
-            group.change.text,
+            group.change.text.replace(/(?<=\d) (?=\p{L})/gu, '\u00a0'),
             group.change.isWorse ? 'worse' : 'none',
           )}
       </td>

@@ -6,6 +6,7 @@ import { Failure } from '../../parts/Failure';
 import { count, duration, shortened, time } from '../../parts/format';
 import { Service } from '../../parts/Parts';
 import { FAILED, FAILED_REQUESTS, filterOf, queryOf, wantsTraces } from '../../query/conditions';
+import { marksFor } from '../../query/marks';
 import { stagesOf } from '../../query/stages';
 import { linkTo, type View } from '../../state/url';
 import { ColumnNames, keyOf } from './Columns';
@@ -47,9 +48,7 @@ function onlyFailed(query: string): boolean {
 
 /** A link to a trace that highlights the search's matches in it. */
 export function traceLink(trace: FoundTrace, view: View, span?: string): string {
-  const query = view.q ?? '';
-  const filter = filterOf(query)?.length && !onlyFailed(query) ? stagesOf(query).spans : undefined;
-  return linkTo({ ...view, p: 'trace', id: trace.traceID, find: filter, span });
+  return linkTo({ ...view, p: 'trace', id: trace.traceID, find: marksFor(view.q ?? ''), span });
 }
 
 interface Props {

@@ -13,7 +13,7 @@ export function CauseBanner({ diagnosis, onSelect }: { diagnosis: Diagnosis; onS
   return (
     <>
       <button type="button" class={cause ? 'cause' : 'cause handled'} onClick={() => onSelect(first.spanID)}>
-        <Failure origin={first} handled={!cause} />
+        <Failure origin={first} label={cause ? undefined : 'Handled'} />
         <kbd title="The key that goes there">e</kbd>
       </button>
       {others.length > 0 && (
@@ -21,7 +21,7 @@ export function CauseBanner({ diagnosis, onSelect }: { diagnosis: Diagnosis; onS
           <summary>{`and ${count(cause ? otherErrorCount : otherErrorCount - 1, 'other error')}`}</summary>
           {others.map((origin) => (
             <button type="button" class="cause handled" onClick={() => onSelect(origin.spanID)}>
-              <Failure origin={origin} handled={!cause} />
+              <Failure origin={origin} label={cause ? 'Also' : 'Handled'} />
             </button>
           ))}
         </details>

@@ -41,7 +41,9 @@ class Screenshots {
             browser.click("nav a", "Changes");
             browser.see(".differences", "2.5.0");
             browser.see(".heat", "");
-            save(browser, "changes.png");
+            browser.size(1280, 1300);
+ save(browser, "changes.png");
+ browser.size(1280, 760);
             browser.click("nav a", "Map");
             browser.see(".viewport", "catalog");
             save(browser, "map.png");
@@ -54,7 +56,8 @@ class Screenshots {
             browser.click(".found .cause", "INSERT order_lines");
             browser.theme("dark");
             browser.see(".details", "Span");
-            browser.see(".row .about", "qty=0");
+            browser.see(".row.match", "INSERT order_lines");
+ browser.see(".row .about", "qty=0");
             save(browser, "trace.png");
         }
     }
