@@ -47,7 +47,7 @@ class JourneyTest {
         browser.see(".found .cause", cause);
         browser.click(".summary a", "failed");
         browser.see("#query", "{ status = error && nestedSetParent < 0 }");
-        
+
         browser.see(".found .badge", "failed · 502");
         browser.click(".found b", "POST /checkout");
         browser.see("main > .cause", cause);
@@ -189,7 +189,7 @@ class JourneyTest {
             browser.click("nav a", "Status");
             browser.see(".tenant", "team-a");
             browser.see("h1", "Ready");
-            }
+        }
         browser.checkLogs("status of 401");
     }
 

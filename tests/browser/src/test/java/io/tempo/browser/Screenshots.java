@@ -42,8 +42,8 @@ class Screenshots {
             browser.see(".differences", "2.5.0");
             browser.see(".heat", "");
             browser.size(1280, 1300);
- save(browser, "changes.png");
- browser.size(1280, 760);
+            save(browser, "changes.png");
+            browser.size(1280, 760);
             browser.click("nav a", "Map");
             browser.see(".viewport", "catalog");
             save(browser, "map.png");
@@ -57,7 +57,7 @@ class Screenshots {
             browser.theme("dark");
             browser.see(".details", "Span");
             browser.see(".row.match", "INSERT order_lines");
- browser.see(".row .about", "qty=0");
+            browser.see(".row .about", "qty=0");
             save(browser, "trace.png");
         }
     }

@@ -63,17 +63,17 @@ class TraceTest {
     }
 
     @Test
- void theWordsOfASearchAreMarkedInItsTraces(Browser browser, RunningTempo tempo) {
- browser.open(tempo.address("/ui/"));
- browser.enter("#query", "receipt reserve");
- browser.see(".builder .chip", "receipt reserve");
- browser.click(".found b", "POST /checkout");
- browser.see(".row.match", "Send receipt");
- browser.see(".row.match", "Reserve items");
- }
+    void theWordsOfASearchAreMarkedInItsTraces(Browser browser, RunningTempo tempo) {
+        browser.open(tempo.address("/ui/"));
+        browser.enter("#query", "receipt reserve");
+        browser.see(".builder .chip", "receipt reserve");
+        browser.click(".found b", "POST /checkout");
+        browser.see(".row.match", "Send receipt");
+        browser.see(".row.match", "Reserve items");
+    }
 
- @Test
- void aSlowTraceIsComparedWithATypicalOne(Browser browser, RunningTempo tempo) {
+    @Test
+    void aSlowTraceIsComparedWithATypicalOne(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/?order=longest"));
         browser.click(".found b", "POST /checkout");
         browser.click(".actions a", "Compare");
