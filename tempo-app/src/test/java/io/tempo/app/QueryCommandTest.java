@@ -128,6 +128,16 @@ class QueryCommandTest {
     }
 
     @Test
+    void hintsNameWhatToDoInstead() {
+        assertThat(Outcome.of("query", "{ }").err()).contains("expected search, trace");
+        assertThat(query("metrics", "{ status = error }").err()).contains("| rate()");
+        assertThat(query("search", "{ duration > 500 }").err()).contains("duration > 500ms");
+        status = 404;
+        body = "404 page not found\n";
+        assertThat(query("tags").err()).contains("port 3200");
+    }
+
+    @Test
     void sendsTenantAndHeaders() {
         query("tags", "--tenant", "red|blue", "--header", "A=b=c", "--header", "D=e");
         assertThat(headers.getFirst())

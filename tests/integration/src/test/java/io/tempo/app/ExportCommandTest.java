@@ -72,6 +72,16 @@ class ExportCommandTest {
     }
 
     @Test
+    void theNameOfTheFileChoosesParquet() throws Exception {
+        GoldenBlock.put(folder, "vParquet5");
+        Path file = Files.createFile(folder.resolve("spans.parquet"));
+        String storage = "--storage.trace.local.path=" + folder.resolve("blocks");
+        Outcome outcome = Outcome.of("export", storage, "--output=" + file);
+        assertThat(outcome.out()).contains("which was replaced");
+        assertThat(Files.readAllBytes(file)).startsWith('P', 'A', 'R', '1');
+    }
+
+    @Test
     void anUnreadableBlockIsNamedAndTheOthersAreExported() throws Exception {
         GoldenBlock.put(folder, "vParquet5");
         String damaged = "00000000-0000-0000-0000-000000000001";

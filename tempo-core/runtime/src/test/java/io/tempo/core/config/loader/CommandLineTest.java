@@ -101,6 +101,17 @@ class CommandLineTest {
     }
 
     @Test
+    void originsAreAllowedByAFlag() {
+        for (String origins : List.of("*", "http://localhost:5173,https://*.example.com")) {
+            LoadedConfig loaded = load("-distributor.receivers.otlp.http.allowed-origins", origins);
+            assertThat(loaded.zeroConfig()).isTrue();
+            assertThat(loaded.config().distributor().receivers().otlpHttp().orElseThrow())
+                    .asString()
+                    .contains(List.of(origins.split(",")).toString());
+        }
+    }
+
+    @Test
     void modes() {
         assertThat(load().mode()).isEqualTo(LoadedConfig.Mode.RUN);
         assertThat(load("-config.verify").mode()).isEqualTo(LoadedConfig.Mode.VERIFY);
