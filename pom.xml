@@ -99,6 +99,7 @@
         <groupId>com.linecorp.armeria</groupId><artifactId>armeria-grpc</artifactId><version>${version.armeria}</version>
         <exclusions><exclusion><groupId>org.curioswitch.curiostack</groupId><artifactId>protobuf-jackson</artifactId></exclusion></exclusions>
       </dependency>
+      <dependency><groupId>com.linecorp.armeria</groupId><artifactId>armeria-grpc-protocol</artifactId><version>${version.armeria}</version></dependency>
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-bom</artifactId><version>${version.grpc}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-bom</artifactId><version>${version.protobuf}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${version.netty}</version><type>pom</type><scope>import</scope></dependency>

@@ -34,7 +34,7 @@ class DecoderFuzzProperties {
         if (random.nextBoolean()) {
             // small numbers look more like lengths, widths and headers of runs
             for (int i = 0; i < body.length; i++) {
-                body[i] &= random.nextInt(4) == 0 ? 0x7F : 0x07;
+                body[i] &= (byte) (random.nextInt(4) == 0 ? 0x7F : 0x07);
             }
         }
         Leaf leaf = new Leaf(0, "a.b", type, Annotation.NONE, random.nextInt(2), random.nextInt(3));
