@@ -1,0 +1,71 @@
+package io.tempo.core.peers.remote;
+
+import com.google.common.util.concurrent.ListenableFuture;
+import com.linecorp.armeria.client.UnprocessedRequestException;
+import com.linecorp.armeria.common.stream.ClosedStreamException;
+
+import io.grpc.Status;
+import io.netty.channel.ConnectTimeoutException;
+
+import java.net.ConnectException;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+
+/** The futures of gRPC calls, and what their failures mean. */
+final class GrpcFutures {
+    private GrpcFutures() {}
+
+    /** A future of a call; completing it in any other way cancels the call. */
+    @SuppressWarnings("FutureReturnValueIgnored") // Cancelling does not fail.
+    static <T> CompletableFuture<T> completable(ListenableFuture<T> call) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        call.addListener(
+                () -> {
+                    switch (call.state()) {
+                        case SUCCESS -> result.complete(call.resultNow());
+                        case FAILED -> result.completeExceptionally(call.exceptionNow());
+                        case CANCELLED, RUNNING -> result.cancel(false);
+                    }
+                },
+                Runnable::run);
+        result.whenComplete((_, _) -> call.cancel(true));
+        return result;
+    }
+
+    /** A failure in a few words. */
+    static String reason(Throwable failure) {
+        Throwable root = failure;
+        while (root.getCause() != null) {
+            root = root.getCause();
+        }
+        // Netty writes "finishConnect(..) failed with error(-111): Connection refused".
+        return root instanceof ClosedStreamException
+                ? "the connection was closed, or pings went unanswered"
+                : Objects.toString(root.getMessage(), root.getClass().getSimpleName())
+                        .replaceFirst("^\\w+\\(\\.\\.\\) failed.*: ", "");
+    }
+
+    static boolean isTimeout(Throwable failure) {
+        return causedBy(failure, TimeoutException.class)
+                || Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED;
+    }
+
+    /** Whether no process listens at the address. */
+    static boolean wasRefused(Throwable failure) {
+        return causedBy(failure, ConnectException.class)
+                && !causedBy(failure, ConnectTimeoutException.class);
+    }
+
+    /** Whether a call certainly has not reached the service. */
+    static boolean wasNotServed(Throwable failure) {
+        return switch (Status.fromThrowable(failure).getCode()) {
+            case UNAUTHENTICATED, PERMISSION_DENIED, UNIMPLEMENTED, RESOURCE_EXHAUSTED -> true;
+            default -> causedBy(failure, UnprocessedRequestException.class);
+        };
+    }
+
+    private static boolean causedBy(Throwable failure, Class<? extends Throwable> type) {
+        return failure != null && (type.isInstance(failure) || causedBy(failure.getCause(), type));
+    }
+}
