@@ -22,6 +22,7 @@ import io.tempo.querier.frontend.QueryFrontend;
 
 import java.time.Clock;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** {@code /api/errors} and {@code /api/changes}. */
@@ -121,27 +122,33 @@ final class DiagnosisApi {
     /** By default the time before; with a query of its own, the same time. */
     private Selection baseline(Parameters parameters, Selection current, Caller caller)
             throws ApiException {
-        QueryParamsBuilder own = QueryParams.builder();
-        parameters.text("baselineQ").ifPresent(query -> own.add("q", query));
-        parameters.text("baselineStart").ifPresent(start -> own.add("start", start));
-        parameters.text("baselineEnd").ifPresent(end -> own.add("end", end));
-        Selection given;
-        try {
-            given = selection(new Parameters(own.build()), caller);
-        } catch (ApiException e) {
-            throw new ApiException(e.status(), "baseline: " + e.getMessage());
-        } catch (TraceQlException e) {
-            throw ApiException.badRequest("baseline: invalid TraceQL query: " + e.getMessage());
-        }
-        String query = own.contains("q") ? given.query() : current.query();
-        if (own.contains("start")) {
-            return new Selection(query, given.startSeconds(), given.endSeconds());
+        Optional<String> ownQuery = parameters.text("baselineQ");
+        String query =
+                ownQuery.isEmpty()
+                        ? current.query()
+                        : part("baselineQ", QueryParams.of("q", ownQuery.get()), caller).query();
+        String ownStart = parameters.text("baselineStart").orElse("");
+        String ownEnd = parameters.text("baselineEnd").orElse("");
+        if (!ownStart.isEmpty() || !ownEnd.isEmpty()) {
+            QueryParams times = QueryParams.of("start", ownStart, "end", ownEnd);
+            Selection range = part("baselineStart or baselineEnd", times, caller);
+            return new Selection(query, range.startSeconds(), range.endSeconds());
         }
         long start = current.startSeconds();
         long end = current.endSeconds();
-        return own.contains("q")
+        return ownQuery.isPresent()
                 ? new Selection(query, start, end)
                 : new Selection(query, Math.max(0, 2 * start - end - 1), Math.max(0, start - 1));
+    }
+
+    /** Reads parameters of the baseline, whose errors must not look like those of {@code q}. */
+    private Selection part(String names, QueryParams parameters, Caller caller)
+            throws ApiException {
+        try {
+            return selection(new Parameters(parameters), caller);
+        } catch (ApiException | TraceQlException e) {
+            throw ApiException.badRequest("invalid " + names + ": " + e.getMessage());
+        }
     }
 
     private static long stepSeconds(Parameters parameters, Selection selection)

@@ -93,7 +93,7 @@ record Parameters(QueryParams params) {
         try {
             return Optional.of(GoDuration.parse(text.get()));
         } catch (IllegalArgumentException e) {
-            throw ApiException.badRequest("invalid " + name + ": " + e.getMessage());
+            throw ApiException.badRequest("invalid " + name + ": " + printable(e.getMessage()));
         }
     }
 
@@ -123,6 +123,10 @@ record Parameters(QueryParams params) {
     /** {@link #quoted} without quotes. */
     static String shown(String value) {
         String cut = value.length() <= 80 ? value : value.substring(0, 80) + "…";
-        return cut.replaceAll("[\\p{Cc}\\p{Cf}\\u2028\\u2029]", "?");
+        return printable(cut);
+    }
+
+    private static String printable(String text) {
+        return text.replaceAll("[\\p{Cc}\\p{Cf}\\u2028\\u2029]", "?");
     }
 }

@@ -34,7 +34,7 @@ class ParameterFuzzTest {
     /** What messages may say instead of the name. */
     private static final Map<String, String> SAID_AS =
             Map.of(
-                    "q", "TraceQL",
+                    "baselineQ", "query", "q", "TraceQL",
                     "query", "TraceQL",
                     "minDuration", "maxDuration",
                     "step", "interval",
