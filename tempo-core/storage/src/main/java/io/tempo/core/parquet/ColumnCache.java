@@ -7,6 +7,9 @@ import com.github.benmanes.caffeine.cache.RemovalCause;
 
 import io.tempo.core.parquet.schema.ParquetSchema;
 
+import org.apache.parquet.format.SchemaElement;
+
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -94,9 +97,14 @@ public final class ColumnCache {
         return counters;
     }
 
-    /** The schema that files of equal schemas share. */
-    ParquetSchema shared(ParquetSchema schema) {
-        return (ParquetSchema) schemas.get(schema, same -> same);
+    /** The schema of a footer. Files with equal elements share it: parsing is a third of opening. */
+    ParquetSchema schema(List<SchemaElement> elements) throws MalformedException {
+        ParquetSchema schema = shared(elements, ParquetSchema.class);
+        if (schema == null) {
+            schema = SchemaElements.parse(elements);
+            share(elements, schema);
+        }
+        return schema;
     }
 
     /** What was {@link #share shared} under an equal key; null if it is not there any more. */

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.UnaryOperator;
 
 /**
  * The sizes of a file's columns and row groups, from its footer. Immutable.
@@ -57,7 +56,7 @@ public record FileSummary(List<RowGroup> rowGroups, List<Column> columns) {
      */
     public static FileSummary read(RangeReader reader, int footerSizeHint) throws IOException {
         Footer.Raw raw = Footer.readRaw(reader, footerSizeHint);
-        Footer footer = raw.check(UnaryOperator.identity());
+        Footer footer = raw.check(SchemaElements::parse);
         List<RowGroup> rowGroups = new ArrayList<>();
         for (int group = 0; group < footer.rows().length; group++) {
             long bytes = 0;

@@ -8,12 +8,12 @@ import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.CompressionCodec;
 import org.apache.parquet.format.FileMetaData;
 import org.apache.parquet.format.RowGroup;
+import org.apache.parquet.format.SchemaElement;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.UnaryOperator;
 
 /**
  * The footer of a file, checked: every chunk and index lies within the file and before the footer.
@@ -33,6 +33,12 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
 
     private static final int MAGIC_LENGTH = ParquetWriter.MAGIC.length;
 
+    /** Turns the elements of a footer into a schema, as {@link SchemaElements#parse} does. */
+    @FunctionalInterface
+    interface Schemas {
+        ParquetSchema of(List<SchemaElement> elements) throws MalformedException;
+    }
+
     /**
      * A footer as it is written, unchecked.
      *
@@ -44,11 +50,11 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
         /**
          * Checks it.
          *
-         * @param shared gives an equal schema that other files have too, or the same
+         * @param schemas may give one that other files have too
          */
-        Footer check(UnaryOperator<ParquetSchema> shared) throws ParquetException {
+        Footer check(Schemas schemas) throws ParquetException {
             try {
-                return parse(metadata, start, size, shared);
+                return parse(metadata, start, size, schemas);
             } catch (MalformedException e) {
                 throw damaged(start, e);
             }
@@ -59,11 +65,11 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
      * Reads the footer from the end of a file, in one read where the hint is right or too large.
      *
      * @param sizeHint what its size is thought to be; 0 if unknown
-     * @param shared gives an equal schema that other files have too, or the same
+     * @param schemas may give one that other files have too
      */
-    static Footer read(RangeReader reader, int sizeHint, UnaryOperator<ParquetSchema> shared)
+    static Footer read(RangeReader reader, int sizeHint, Schemas schemas)
             throws IOException {
-        return readRaw(reader, sizeHint).check(shared);
+        return readRaw(reader, sizeHint).check(schemas);
     }
 
     /** Likewise; everything that it says is there, and nothing is checked. */
@@ -119,12 +125,12 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
     }
 
     private static Footer parse(
-            FileMetaData metadata, long footerStart, int size, UnaryOperator<ParquetSchema> shared)
+            FileMetaData metadata, long footerStart, int size, Schemas schemas)
             throws MalformedException, ParquetException {
         if (metadata.isSetEncryption_algorithm()) {
             throw new MalformedException("the file is encrypted, which is not supported");
         }
-        ParquetSchema schema = shared.apply(SchemaElements.parse(metadata.getSchema()));
+        ParquetSchema schema = schemas.of(metadata.getSchema());
         List<RowGroup> groups = metadata.getRow_groups();
         int[] rows = new int[groups.size()];
         ChunkMeta[][] chunks = new ChunkMeta[groups.size()][];
@@ -143,8 +149,13 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
             }
             chunks[g] = new ChunkMeta[columns.size()];
             for (Leaf leaf : schema.leaves()) {
-                chunks[g][leaf.ordinal()] =
-                        chunk(g, leaf, rows[g], columns.get(leaf.ordinal()), footerStart);
+                try {
+                    chunks[g][leaf.ordinal()] =
+                            chunk(g, leaf, rows[g], columns.get(leaf.ordinal()), footerStart);
+                } catch (MalformedException e) {
+                    throw new MalformedException(
+                            "row group " + g + ", column " + leaf.path() + ": " + e.getMessage(), e);
+                }
             }
         }
         return new Footer(schema, rows, chunks, size);
@@ -153,26 +164,25 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
     private static ChunkMeta chunk(
             int rowGroup, Leaf leaf, int rows, ColumnChunk column, long footerStart)
             throws MalformedException {
-        String place = "row group " + rowGroup + ", column " + leaf.path() + ": ";
         ColumnMetaData metadata = column.getMeta_data();
         if (metadata == null || column.isSetFile_path()) {
-            throw new MalformedException(place + "its metadata or data are in another file");
+            throw new MalformedException("its metadata or data are in another file");
         }
         if (metadata.getType() != SchemaElements.type(leaf.type())
                 || !leaf.path().equals(String.join(".", metadata.getPath_in_schema()))) {
             throw new MalformedException(
-                    "%sthe chunk is of column %s and type %s"
-                            .formatted(place, metadata.getPath_in_schema(), metadata.getType()));
+                    "the chunk is of column %s and type %s"
+                            .formatted(metadata.getPath_in_schema(), metadata.getType()));
         }
         CompressionCodec codec = metadata.getCodec();
         if (codec == null) {
-            throw new MalformedException(place + "unknown codec");
+            throw new MalformedException("unknown codec");
         }
         long entries = metadata.getNum_values();
         if (entries < rows
                 || entries > Limits.CHUNK_ENTRIES
                 || leaf.maxRepetition() == 0 && entries != rows) {
-            throw new MalformedException("%s%d entries in %d rows".formatted(place, entries, rows));
+            throw new MalformedException("%d entries in %d rows".formatted(entries, rows));
         }
         long nulls =
                 metadata.isSetStatistics() && metadata.getStatistics().isSetNull_count()
@@ -184,11 +194,11 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
             start = Math.min(start, metadata.getDictionary_page_offset());
         }
         long length = metadata.getTotal_compressed_size();
-        checkRange(place + "data", start, length, footerStart);
+        checkRange("data", start, length, footerStart);
         if (dataStart > start + length) {
             throw new MalformedException(
-                    "%sdata pages at offset %d, the chunk ends at %d"
-                            .formatted(place, dataStart, start + length));
+                    "data pages at offset %d, the chunk ends at %d"
+                            .formatted(dataStart, start + length));
         }
         boolean hasColumnIndex =
                 column.isSetColumn_index_offset() && column.getColumn_index_length() > 0;
@@ -196,14 +206,14 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
                 column.isSetOffset_index_offset() && column.getOffset_index_length() > 0;
         if (hasColumnIndex) {
             checkIndex(
-                    place + "column index",
+                    "column index",
                     column.getColumn_index_offset(),
                     column.getColumn_index_length(),
                     footerStart);
         }
         if (hasOffsetIndex) {
             checkIndex(
-                    place + "offset index",
+                    "offset index",
                     column.getOffset_index_offset(),
                     column.getOffset_index_length(),
                     footerStart);
@@ -223,18 +233,18 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
                 column.getColumn_index_length(),
                 hasOffsetIndex ? column.getOffset_index_offset() : -1,
                 column.getOffset_index_length(),
-                bloom(place, metadata, footerStart),
+                bloom(metadata, footerStart),
                 ConstantChunks.value(leaf, metadata.getStatistics()),
                 metadata.getBloom_filter_length(),
                 ChunkBounds.of(leaf, metadata.getStatistics()));
     }
 
-    private static long bloom(String place, ColumnMetaData metadata, long footerStart)
+    private static long bloom(ColumnMetaData metadata, long footerStart)
             throws MalformedException {
         if (!metadata.isSetBloom_filter_offset()) {
             return -1;
         }
-        checkRange(place + "bloom filter", metadata.getBloom_filter_offset(), 0, footerStart);
+        checkRange("bloom filter", metadata.getBloom_filter_offset(), 0, footerStart);
         return metadata.getBloom_filter_offset();
     }
 

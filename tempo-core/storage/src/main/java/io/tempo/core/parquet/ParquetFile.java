@@ -63,7 +63,7 @@ public final class ParquetFile {
     public static ParquetFile open(RangeReader source, int footerSizeHint, ColumnCache cache)
             throws IOException {
         RangeReader reader = WholeFileReader.of(source, cache);
-        Footer footer = Footer.read(reader, footerSizeHint, cache::shared);
+        Footer footer = Footer.read(reader, footerSizeHint, cache::schema);
         KeptParts kept = new KeptParts(cache, new Object());
         ParquetFile file = new ParquetFile(footer, kept, reader, ReadGate.OPEN);
         file.fetcher.count(footer.size());

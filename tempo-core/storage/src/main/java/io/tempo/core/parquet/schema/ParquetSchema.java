@@ -14,6 +14,7 @@ public final class ParquetSchema {
     private final SchemaNode.Group root;
     private final List<Leaf> leaves;
     private final Map<String, Leaf> byPath;
+    private final int hash;
 
     /**
      * @param root the message; its own repetition counts for no level
@@ -26,6 +27,7 @@ public final class ParquetSchema {
             collect(child, "", 0, 0, 1, found);
         }
         this.leaves = List.copyOf(found);
+        this.hash = root.hashCode();
         this.byPath = HashMap.newHashMap(found.size());
         for (Leaf leaf : found) {
             if (byPath.put(leaf.path(), leaf) != null) {
@@ -73,7 +75,7 @@ public final class ParquetSchema {
 
     @Override
     public int hashCode() {
-        return root.hashCode();
+        return hash;
     }
 
     /** The message node. */
