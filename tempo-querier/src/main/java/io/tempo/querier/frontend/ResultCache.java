@@ -10,7 +10,6 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.CacheMetrics;
-import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.Scope;
@@ -18,6 +17,7 @@ import io.tempo.querier.job.Task;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -27,7 +27,7 @@ import java.util.UUID;
  *
  * <p>It has results of live blocks only: they are removed before a change of the block list
  * returns. A redaction waits until every frontend has seen that change, so none of its traces stay
- * here.
+ * here. A frontend whose polls fail cannot see it, and drops all results once its list is outdated.
  */
 public final class ResultCache {
 
@@ -103,7 +103,7 @@ public final class ResultCache {
 
     /** The result of a job, if it is known. */
     Optional<CachedResult> get(Job job) {
-        if (!(job.task() instanceof Task.OfTables<?> task) || !isCached(task, job.scope())) {
+        if (!(job.task() instanceof Task.OfTables<?> task) || !isCached(task, job)) {
             return Optional.empty();
         }
         Data data = Data.of(job.scope());
@@ -133,7 +133,7 @@ public final class ResultCache {
     /** Keeps a result if it is complete; the arguments are as for {@link CachedResult}. */
     void put(Job job, JobResult result, long floorNanos) {
         if (!(job.task() instanceof Task.OfTables<?> task)
-                || !isCached(task, job.scope())
+                || !isCached(task, job)
                 || !result.work().unreadable().isEmpty()) {
             return;
         }
@@ -151,24 +151,31 @@ public final class ResultCache {
         Entry entry = new Entry(data, cached, (int) bytes);
         entries.put(key, entry);
         // Checked afterwards: a removal either finds the entry, or has changed the list by now.
-        if (!isLive(entry, blocks.blocks(job.tenant()))) {
+        if (!isLive(job.tenant(), entry)) {
             entries.asMap().remove(key, entry);
         }
     }
 
-    private boolean isCached(Task.OfTables<?> task, Scope scope) {
-        return maxBytes > 0 && task.usesIndex() && scope.isStored();
+    private boolean isCached(Task.OfTables<?> task, Job job) {
+        return maxBytes > 0
+                && task.usesIndex()
+                && job.scope().isStored()
+                && blocks.isCurrent(job.tenant());
     }
 
-    private void removeDeadBlocks(TenantId tenant) {
-        TenantBlocks listed = blocks.blocks(tenant);
+    private void removeDeadBlocks(Set<TenantId> tenants) {
         entries.asMap()
-                .entrySet()
-                .removeIf(e -> e.getKey().tenant.equals(tenant) && !isLive(e.getValue(), listed));
+                .forEach(
+                        (key, entry) -> {
+                            if (tenants.contains(key.tenant) && !isLive(key.tenant, entry)) {
+                                entries.invalidate(key);
+                            }
+                        });
     }
 
-    private static boolean isLive(Entry entry, TenantBlocks listed) {
-        return entry.data.blocks.stream().allMatch(listed::isLive);
+    private boolean isLive(TenantId tenant, Entry entry) {
+        return blocks.isCurrent(tenant)
+                && entry.data.blocks.stream().allMatch(blocks.blocks(tenant)::isLive);
     }
 
     private static List<UUID> ids(List<BlockMeta> metas) {

@@ -2,8 +2,11 @@ package io.tempo.querier.frontend;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.BlockListPoller;
+import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.TestSpans;
@@ -28,6 +31,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
@@ -259,6 +264,24 @@ final class ResultCacheTest {
         assertThat(kit.results.blocks())
                 .hasSize(FrontendKit.BLOCKS - 1)
                 .doesNotContain(FrontendKit.id(4));
+    }
+
+    @Test
+    void aFrontendWhoseListIsOutdatedKeepsNothing() throws Exception {
+        start(FrontendKit.SMALL_JOBS);
+        search("{ }", 1000, START, END);
+        assertThat(kit.results.blocks()).isNotEmpty();
+        Clock yesterday = Clock.offset(Clock.systemUTC(), Duration.ofDays(-1));
+        new BlockListPoller(
+                        kit.store,
+                        kit.blocks,
+                        PollSettings.DEFAULTS,
+                        tenant -> true,
+                        yesterday,
+                        new SimpleMeterRegistry())
+                .poll();
+        assertThat(search("{ }", 1000, START, END)).contains("TraceMatch");
+        assertThat(kit.results.blocks()).isEmpty();
     }
 
     @Test

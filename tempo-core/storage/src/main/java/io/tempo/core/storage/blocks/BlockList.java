@@ -37,7 +37,7 @@ public final class BlockList {
 
     private final Clock clock;
     private final Map<TenantId, State> tenants = new ConcurrentHashMap<>();
-    private final List<Consumer<TenantId>> removalListeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<Set<TenantId>>> removalListeners = new CopyOnWriteArrayList<>();
 
     /** Null while nobody polls: then there is no more than what this process adds. */
     private volatile PollAges ages;
@@ -116,6 +116,17 @@ public final class BlockList {
     /** Says how old the results of polls are from now on. */
     void aged(PollAges now) {
         ages = now;
+        Set<TenantId> outdated = new HashSet<>(tenants.keySet());
+        outdated.removeIf(this::isCurrent);
+        if (!outdated.isEmpty()) {
+            removalListeners.forEach(listener -> listener.accept(outdated));
+        }
+    }
+
+    /** Whether a tenant's list is new enough to be relied on; if not, its blocks may be deleted. */
+    public boolean isCurrent(TenantId tenant) {
+        PollAges current = ages;
+        return current == null || current.missing(tenant, clock.instant()).isEmpty();
     }
 
     /** Says who finds out what there is. */
@@ -201,8 +212,11 @@ public final class BlockList {
                 });
     }
 
-    /** Tells a listener whenever blocks of a tenant are live no more, before that change returns. */
-    public void onRemoval(Consumer<TenantId> listener) {
+    /**
+     * Tells a listener the tenants of blocks that are live no more, before that change returns;
+     * and, after each poll, those whose list is not {@linkplain #isCurrent current}.
+     */
+    public void onRemoval(Consumer<Set<TenantId>> listener) {
         removalListeners.add(listener);
     }
 
@@ -220,7 +234,7 @@ public final class BlockList {
         }
         TenantBlocks now = after == null ? TenantBlocks.NONE : after.blocks;
         if (!before.get().blocks.live().stream().allMatch(meta -> now.isLive(meta.blockId()))) {
-            removalListeners.forEach(listener -> listener.accept(tenant));
+            removalListeners.forEach(listener -> listener.accept(Set.of(tenant)));
         }
     }
 

@@ -131,6 +131,7 @@ public final class BlockListPoller implements AutoCloseable {
         } catch (IOException | RuntimeException | Error e) {
             lastFailure = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
             failures = Math.min(failures + 1, FAILURES);
+            list.aged(ages);
             throw e;
         }
     }
