@@ -1,9 +1,9 @@
-# One process a component, all with this file: which one it is says -target.
+# One process for each component, all with this file; -target selects the component: docs/deployment.md
 #
 #   java -jar tempo.jar -target=querier -config.file=config/distributed.yaml -config.expand-env
 #
-# Values in braces after a dollar sign come from the environment, with what follows :- as default. All keys: docs/configuration.md; how the parts fit
-# together: docs/deployment.md
+# Values in braces after a dollar sign come from the environment, with what follows :- as default.
+# All keys: docs/configuration.md
 
 server:
   http_listen_port: 3200
@@ -18,23 +18,23 @@ distributor:
         http:
           endpoint: "0.0.0.0:4318"
 
-# Distributors write to it, live-stores and block-builders read it.
+# Distributors write to this topic; live-stores, block-builders and metrics-generators read it.
 ingest:
   kafka:
     address: ${KAFKA_ADDRESS:-localhost:9092}
     topic: ${KAFKA_TOPIC:-tempo}
-    # If there is no such topic. At least as many as there are live-stores in a zone.
+    # Used if the topic does not exist. At least the number of live-stores in a zone.
     auto_create_topic_default_partitions: 6
 
-# Each has a name of its own that stays, with a number at its end: by default the machine's name,
-# as a StatefulSet gives it. What is before the number is its zone's group.
+# Each live-store needs a stable name that ends in a number: by default the host name, as a StatefulSet
+# gives it. The part before the number is the consumer group of its zone.
 live_store:
   wal:
-    # Local blocks: scratch, nothing in it is needed after a restart.
+    # Scratch space for local blocks. Nothing in it is needed after a restart.
     path: /var/tempo/live-store
 
 block_builder:
-  # All components must agree on it: a block is made of what came in one cycle.
+  # Must be equal on all components: a block has the spans of one cycle.
   consume_cycle_duration: 5m
 
 querier:
@@ -60,7 +60,7 @@ storage:
       secret_key: ${S3_SECRET_KEY:-}
       insecure: ${S3_INSECURE:-false}
 
-# Of the target metrics-generator: docs/metrics-from-traces.md
+# For -target=metrics-generator: docs/metrics-from-traces.md
 overrides:
   defaults:
     metrics_generator:

@@ -5,12 +5,12 @@
 # and check it with -config.verify. What is commented out shows the default.
 # All keys: docs/configuration.md
 
-# Requests name their tenant in X-Scope-OrgID. Off: all data is one tenant's, "single-tenant".
+# If true, requests name their tenant in X-Scope-OrgID. Otherwise all data belongs to "single-tenant".
 # multitenancy_enabled: false
 
 server:
-  # The HTTP API, Grafana's data source and the web pages. With a file, all interfaces are open
-  # unless an address is given.
+  # The HTTP API, Grafana's data source and the web UI. With a configuration file, they listen on all
+  # interfaces unless an address is given.
   http_listen_port: 3200
   # http_listen_address: localhost
   # grpc_listen_port: 9095
@@ -46,14 +46,14 @@ storage:
 backend_worker:
   compaction:
     block_retention: 336h
-    # At most so much, the oldest goes first. On a disk that is nearly full this also lets old data go before new spans
-    # are refused.
+    # Maximum size of all blocks; the oldest expire first. With it, a disk that is nearly full also loses
+    # its oldest blocks before new spans are refused.
     # max_bytes: 50GiB
 
 live_store:
   wal:
     path: ./tempo-data/live-store/traces
-    # The most that a power cut may cost. 0s forces each request to the disk before it is
+    # A power failure loses at most this much. 0s forces each request to the disk before it is
     # acknowledged. A killed process loses nothing either way.
     # fsync_interval: 500ms
   shutdown_marker_dir: ./tempo-data/live-store/shutdown-marker
@@ -63,11 +63,10 @@ live_store:
 overrides:
   defaults:
     ingestion:
-      # Bytes a second, and at once: here as much as the machine takes. Tempo's defaults, which hold where a file says
-      # nothing, are 30000000 each.
+      # Bytes a second, and at once. These values are practically no limit; the defaults are 30000000 each.
       rate_limit_bytes: 10000000000
       burst_size_bytes: 10000000000
-      # Traces that still grow; 0 for no limit. Tempo's default is 10000.
+      # Traces that still receive spans; 0 for no limit. The default is 10000.
       max_traces_per_user: 0
     # Spans beyond this size of a trace are discarded. If it is set, it also cuts reads by id.
     # global:
