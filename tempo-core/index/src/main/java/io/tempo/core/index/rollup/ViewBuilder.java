@@ -72,7 +72,7 @@ final class ViewBuilder {
             tiers.add(
                     new Tier(
                             new TierCounts(tierBytes, coarsener),
-                            view == View.OPERATIONS ? new Quarters(2 * tierBytes) : null));
+                            view == View.OPERATIONS ? new Quarters((2 + tier) * tierBytes) : null));
         }
     }
 
