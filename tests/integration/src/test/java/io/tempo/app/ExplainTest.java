@@ -22,6 +22,9 @@ class ExplainTest {
     @TempDir private static Path folder;
 
     private static TestTempo tempo;
+    /** Otherwise a cached result or the block's index, once it is made, may answer. */
+    private static final String SCANNED = " with (index=false)";
+
     private static TempoClient client;
     private static JsonNode meta;
     private static String window;
@@ -74,7 +77,7 @@ class ExplainTest {
 
     @Test
     void saysWhatWasLookedAt() throws Exception {
-        JsonNode report = explain("{ status = error }", window);
+        JsonNode report = explain("{ status = error }" + SCANNED, window);
         assertThat(report.path("sources").path("storedBlocks").asInt()).isEqualTo(1);
         assertThat(report.path("sources").path("outsideWindow").asInt()).isZero();
         assertThat(report.path("jobs").path("places").path(0).path("place").asText())
@@ -147,7 +150,8 @@ class ExplainTest {
         assertThat(texts(explain(query, window + "&instant=true").path("plan").path("settings")))
                 .contains("one value for the whole window");
         for (String endpoint : new String[] {"query", "query_range"}) {
-            String path = "/api/metrics/" + endpoint + "?q=" + TestTempo.encode(query) + window;
+            String path =
+                    "/api/metrics/" + endpoint + "?q=" + TestTempo.encode(query + SCANNED) + window;
             JsonNode plain = client.json(path);
             JsonNode explained = client.json(path + "&explain=1");
             assertThat(plain.has("explain")).isFalse();
