@@ -287,7 +287,7 @@ class QueryCommandTest {
                     metrics {} --step 5             | --step takes a duration such as 30s: got 5
                     metrics {} --instant --step 5s  | --step has no meaning with --instant
                     metrics {} --rows 1000          | --rows takes 1 to 100: got 1000
-                    everything                      | Unmatched argument at index 1: 'everything'
+                    everything                      | unknown subcommand 'everything'; expected search
                     """)
     void refusesAWrongCommandLineInOneLine(String arguments, String message) {
         Outcome outcome = Outcome.of(("query " + arguments).split(" "));
