@@ -3,11 +3,11 @@ package io.tempo.distributor;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
-import io.tempo.core.server.Admission;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.RawUnaryGrpcService;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.server.Requester;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -34,7 +34,7 @@ final class GrpcReceiver extends RawUnaryGrpcService {
 
     private byte[] ingest(ServiceRequestContext ctx, HttpRequest request, RequestBody message) {
         try (message) {
-            var tenant = Admission.of(ctx).tenant();
+            var tenant = Requester.of(ctx).tenant();
             unframe(request, message);
             Receipt receipt =
                     inlet.ingest(tenant, message.bytes(), message.length(), message::acquire);

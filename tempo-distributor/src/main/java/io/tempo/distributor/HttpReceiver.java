@@ -12,12 +12,12 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
 import io.tempo.core.config.ReceiversConfig;
-import io.tempo.core.server.Admission;
 import io.tempo.core.server.BodyDecoder;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.server.Requester;
 import io.tempo.core.server.Timeouts;
 
 import org.slf4j.Logger;
@@ -120,7 +120,7 @@ final class HttpReceiver implements HttpService {
                 throw new RequestException(
                         Status.Code.INVALID_ARGUMENT, "unsupported Content-Encoding: " + encoding);
             }
-            var tenant = Admission.of(ctx).tenant();
+            var tenant = Requester.of(ctx).tenant();
             BodyDecoder.decode(body, encoding, config.maxBodyBytes());
             return inlet.ingest(tenant, body.bytes(), body.length(), body::acquire);
         } catch (RequestException e) {

@@ -49,7 +49,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     private static final Duration DRAIN_TIME = Duration.ofSeconds(60);
 
     /** A head that keeps more of the log alive is cut, which bounds the work of a takeover. */
-    private static final long MOST_LOG_BYTES = 1L << 30;
+    private static final long MAX_LOG_BYTES = 1L << 30;
 
     private static final int LEFTOVER_ROUNDS = 10;
 
@@ -332,7 +332,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
             if (!store.unstored(hold.tenant()).contains(hold.segment())) {
                 stored.add(hold.segment());
                 hurried.remove(hold.segment());
-            } else if (hold.bytes() > MOST_LOG_BYTES && hurried.add(hold.segment())) {
+            } else if (hold.bytes() > MAX_LOG_BYTES && hurried.add(hold.segment())) {
                 store.cutHead(hold.tenant());
             }
         }

@@ -17,7 +17,7 @@ public final class ScanScheduler {
             new ScanScheduler(Integer.MAX_VALUE, () -> Long.MAX_VALUE);
 
     /** Enough to hide 100 ms a request; a store has 256 connections. */
-    private static final int MOST_WAITING_SCANS = 128;
+    private static final int MAX_WAITING_SCANS = 128;
 
     /** A waiting scan also holds a thread and a footer or small file, outside of the budget. */
     private static final long BYTES_PER_WAITING_SCAN = 256 << 10;
@@ -53,7 +53,7 @@ public final class ScanScheduler {
 
     /** How many scans should be started beyond those that compute, with blocks in a bucket. */
     public int waitingScans() {
-        return Math.clamp(readBytes / BYTES_PER_WAITING_SCAN, 1, MOST_WAITING_SCANS);
+        return Math.clamp(readBytes / BYTES_PER_WAITING_SCAN, 1, MAX_WAITING_SCANS);
     }
 
     /**

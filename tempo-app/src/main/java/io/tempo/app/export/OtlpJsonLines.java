@@ -17,7 +17,7 @@ final class OtlpJsonLines implements TraceOutput {
     /** The collector's receiver for such files cuts lines that are longer than 1 MiB. */
     private static final int LONGEST_LINE = 1_000_000;
 
-    private static final int MOST_SPANS = 1000;
+    private static final int MAX_SPANS = 1000;
 
     private final OutputStream out;
 
@@ -29,8 +29,8 @@ final class OtlpJsonLines implements TraceOutput {
     public void write(SpanColumns columns, TraceLayout layout) throws IOException {
         for (int trace = 0; trace < layout.traceCount; trace++) {
             int end = layout.traceSpanStart[trace + 1];
-            for (int from = layout.traceSpanStart[trace]; from < end; from += MOST_SPANS) {
-                write(columns, layout.spans, from, Math.min(MOST_SPANS, end - from));
+            for (int from = layout.traceSpanStart[trace]; from < end; from += MAX_SPANS) {
+                write(columns, layout.spans, from, Math.min(MAX_SPANS, end - from));
             }
         }
     }

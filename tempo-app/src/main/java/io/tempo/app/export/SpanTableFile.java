@@ -15,7 +15,7 @@ import java.util.List;
 final class SpanTableFile implements TraceOutput {
 
     private static final int ROWS = 1 << 16;
-    private static final long MOST_MEMORY_BYTES = 64 << 20;
+    private static final long MAX_MEMORY_BYTES = 64 << 20;
 
     private final ParquetWriter file;
     private SpanColumnsBuilder spans = new SpanColumnsBuilder();
@@ -31,7 +31,7 @@ final class SpanTableFile implements TraceOutput {
         SpanCopier copier = new SpanCopier(columns, spans);
         for (int i = 0; i < layout.spanCount; i++) {
             copier.copy(layout.spans[i]);
-            if (spans.spanCount() == ROWS || spans.memoryBytes() > MOST_MEMORY_BYTES) {
+            if (spans.spanCount() == ROWS || spans.memoryBytes() > MAX_MEMORY_BYTES) {
                 writeRowGroup();
                 copier = new SpanCopier(columns, spans);
             }

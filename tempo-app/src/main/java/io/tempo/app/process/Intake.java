@@ -12,8 +12,8 @@ import io.tempo.core.config.DistributorConfig;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.AdminRoutes;
-import io.tempo.core.server.Admission;
 import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.server.Requester;
 import io.tempo.core.server.StatusPage;
 import io.tempo.distributor.Distributor;
 import io.tempo.distributor.Receivers;
@@ -55,7 +55,7 @@ final class Intake {
 
     /** Labels are values of attributes, so a token sees only those of its own tenants. */
     private HttpResponse usage(ServiceRequestContext ctx) {
-        Optional<Identity> caller = Admission.of(ctx).identity();
+        Optional<Identity> caller = Requester.of(ctx).identity();
         return HttpResponse.of(
                 HttpStatus.OK,
                 AdminRoutes.PROMETHEUS_TEXT,

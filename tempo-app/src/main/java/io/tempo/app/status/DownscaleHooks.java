@@ -11,8 +11,8 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.server.Access;
-import io.tempo.core.server.Admission;
 import io.tempo.core.server.PlainText;
+import io.tempo.core.server.Requester;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,7 +61,7 @@ public final class DownscaleHooks implements AutoCloseable {
 
     private synchronized HttpResponse serve(Hook hook, ServiceRequestContext ctx) {
         if (ctx.method() != HttpMethod.GET) {
-            LOG.info("{} called {} {}", Admission.of(ctx).caller(), ctx.method(), ctx.path());
+            LOG.info("{} called {} {}", Requester.of(ctx).caller(), ctx.method(), ctx.path());
         }
         try {
             return hook.serve(ctx.method());

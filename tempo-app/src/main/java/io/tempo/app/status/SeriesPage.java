@@ -10,9 +10,9 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.Status;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
-import io.tempo.core.server.Admission;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.server.Requester;
 import io.tempo.metricsgen.MetricsGenerator;
 import io.tempo.metricsgen.scrape.ScrapePage;
 
@@ -32,7 +32,7 @@ public record SeriesPage(Overrides overrides, MetricsGenerator generator) implem
         RequestHeaders headers = request.headers();
         TenantId tenant;
         try {
-            tenant = Admission.of(ctx).tenantOr(ctx.queryParam("tenant"));
+            tenant = Requester.of(ctx).tenantOr(ctx.queryParam("tenant"));
         } catch (RequestException e) {
             // A missing tenant is a 400 on this page.
             HttpStatus status =

@@ -16,9 +16,9 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.auth.Identity;
 import io.tempo.core.server.Access;
-import io.tempo.core.server.Admission;
 import io.tempo.core.server.Credentials;
 import io.tempo.core.server.PlainText;
+import io.tempo.core.server.Requester;
 
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -47,7 +47,7 @@ final class Session {
 
     private static HttpResponse signIn(ServiceRequestContext ctx, HttpRequest request) {
         Optional<String> secret = Credentials.authorization(request.headers());
-        if (secret.isEmpty() || Admission.of(ctx).identity().isEmpty()) {
+        if (secret.isEmpty() || Requester.of(ctx).identity().isEmpty()) {
             return describe(ctx, headers());
         }
         String cookie = cookie(ctx, secret.get());
@@ -86,7 +86,7 @@ final class Session {
     private static HttpResponse describe(
             ServiceRequestContext ctx, ResponseHeadersBuilder headers) {
         ObjectNode json = JsonNodeFactory.instance.objectNode();
-        Optional<Identity> identity = Admission.of(ctx).identity();
+        Optional<Identity> identity = Requester.of(ctx).identity();
         if (identity.isPresent()) {
             ArrayNode tenants = json.put("name", identity.get().name()).putArray("tenants");
             identity.get().tenants().stream().sorted().forEach(id -> tenants.add(id.value()));

@@ -15,9 +15,9 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
-import io.tempo.core.server.Admission;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.server.Requester;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -115,7 +115,7 @@ public final class WebUi {
     private HttpResponse settings(ServiceRequestContext ctx) {
         TenantId tenant;
         try {
-            tenant = Admission.of(ctx).tenants().getFirst();
+            tenant = Requester.of(ctx).tenants().getFirst();
         } catch (RequestException noTenant) {
             // The page asks for its settings before a tenant is chosen.
             tenant = TenantId.SINGLE_TENANT;

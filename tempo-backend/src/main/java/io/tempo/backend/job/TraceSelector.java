@@ -30,7 +30,7 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
         implements TraceChoice {
 
     /** The limit of ids in one selector. */
-    public static final int MOST_TRACE_IDS = 10_000;
+    public static final int MAX_TRACE_IDS = 10_000;
 
     /**
      * Validates everything except the query.
@@ -44,10 +44,10 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
                     "expected either trace ids or a query, got "
                             + (query == null ? "neither" : "both"));
         }
-        if (traceIds.size() > MOST_TRACE_IDS) {
+        if (traceIds.size() > MAX_TRACE_IDS) {
             throw new IllegalArgumentException(
                     "too many trace ids: found %d, the limit is %d"
-                            .formatted(traceIds.size(), MOST_TRACE_IDS));
+                            .formatted(traceIds.size(), MAX_TRACE_IDS));
         }
         if (from != null && to != null && to.isBefore(from)) {
             throw new IllegalArgumentException("end is " + to + ", which is before start: " + from);

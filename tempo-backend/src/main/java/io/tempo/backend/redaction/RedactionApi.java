@@ -13,9 +13,9 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
-import io.tempo.core.server.Admission;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.server.Requester;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,7 +61,7 @@ public final class RedactionApi {
                                                         submit(
                                                                 tenant,
                                                                 whole.content().array(),
-                                                                Admission.of(ctx).caller()))
+                                                                Requester.of(ctx).caller()))
                                         .serve(ctx, request));
         http.route()
                 .get(prefix + PATH)
@@ -90,7 +90,7 @@ public final class RedactionApi {
     private HttpResponse answer(
             Endpoint endpoint, AggregatedHttpRequest request, ServiceRequestContext ctx) {
         try {
-            return endpoint.serve(Admission.of(ctx).tenant(), request);
+            return endpoint.serve(Requester.of(ctx).tenant(), request);
         } catch (RequestException e) {
             return PlainText.line(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
         } catch (IllegalArgumentException e) {

@@ -14,8 +14,8 @@ import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.server.Access;
-import io.tempo.core.server.Admission;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.server.Requester;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.tempopb.BackendSchedulerGrpc;
 import io.tempo.core.tempopb.SubmitRedactionRequest;
@@ -59,7 +59,7 @@ public final class RedactionService {
     private void call(
             SubmitRedactionRequest request, StreamObserver<SubmitRedactionResponse> client) {
         try {
-            client.onNext(submit(request, Admission.of(ServiceRequestContext.current())));
+            client.onNext(submit(request, Requester.of(ServiceRequestContext.current())));
             client.onCompleted();
         } catch (RequestException e) {
             refuse(client, e.code(), e);
@@ -76,9 +76,9 @@ public final class RedactionService {
         client.onError(code.toStatus().withDescription(reason.getMessage()).asRuntimeException());
     }
 
-    private SubmitRedactionResponse submit(SubmitRedactionRequest request, Admission admission)
+    private SubmitRedactionResponse submit(SubmitRedactionRequest request, Requester requester)
             throws IOException, RequestException {
-        TenantId tenant = admission.tenant();
+        TenantId tenant = requester.tenant();
         boolean dryRun =
                 switch (request.getMode()) {
                     case REDACTION_MODE_APPLY -> false;
@@ -95,7 +95,7 @@ public final class RedactionService {
                         time("start_time_unix_nano", request.getStartTimeUnixNano()),
                         time("end_time_unix_nano", request.getEndTimeUnixNano()));
         traces.checkQuery();
-        Redaction redaction = redactions.submit(tenant, traces, dryRun, admission.caller());
+        Redaction redaction = redactions.submit(tenant, traces, dryRun, requester.caller());
         long inRange = blocks.blocks(tenant).live().stream().filter(traces::mayBeIn).count();
         return SubmitRedactionResponse.newBuilder()
                 .setBatchId(redaction.id().toString())

@@ -27,7 +27,7 @@ import java.util.TreeSet;
 /** The text of {@code /status/backendscheduler}. */
 final class SchedulerStatusPage {
 
-    private static final int MOST_FINISHED = 20;
+    private static final int MAX_FINISHED = 20;
 
     private final SchedulerContext context;
     private final Instant now;
@@ -158,7 +158,7 @@ final class SchedulerStatusPage {
         title("Last jobs");
         TextTable table = new TextTable("KIND", "TENANT", "BLOCKS", "ENDED", "TOOK", "RESULT");
         finished.all().stream()
-                .limit(MOST_FINISHED)
+                .limit(MAX_FINISHED)
                 .forEach(
                         f ->
                                 table.row(

@@ -41,10 +41,10 @@ public final class BackendWorker implements AutoCloseable {
      */
     private static final int SECONDS_PER_MEGABYTE = 1;
 
-    private static final int MOST_SECONDS = 15 * 60;
+    private static final int MAX_SECONDS = 15 * 60;
 
     /** A waiting index job keeps merges and redactions from this worker. */
-    private static final int MOST_INDEX_SECONDS = 10;
+    private static final int MAX_INDEX_SECONDS = 10;
 
     private final JobSource jobs;
     private final String name;
@@ -207,9 +207,9 @@ public final class BackendWorker implements AutoCloseable {
     /** Waits while the machine is busy; false if the worker is stopped meanwhile. */
     private boolean letOthersGoFirst(BlockJob job) {
         long megabytes = job.inputs().stream().mapToLong(BlockMeta::size).sum() >> 20;
-        long most = Math.min(MOST_SECONDS, 1 + megabytes * SECONDS_PER_MEGABYTE);
+        long most = Math.min(MAX_SECONDS, 1 + megabytes * SECONDS_PER_MEGABYTE);
         if (job.kind() == JobKind.INDEX) {
-            most = Math.min(most, MOST_INDEX_SECONDS);
+            most = Math.min(most, MAX_INDEX_SECONDS);
         }
         for (int waited = 0; others.getAsDouble() > BUSY && waited < most; waited++) {
             if (pause(Duration.ofSeconds(1))) {

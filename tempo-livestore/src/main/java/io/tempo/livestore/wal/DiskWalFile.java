@@ -7,16 +7,16 @@ import java.util.concurrent.Semaphore;
 
 /**
  * A log file that is open only from a write to the next sync, so that quiet tenants hold no file
- * descriptors. At most {@value #MOST_OPEN} files of a process stay open; others are opened for each
+ * descriptors. At most {@value #MAX_OPEN} files of a process stay open; others are opened for each
  * write. Thread-safe.
  *
  * <p>It uses no channel, because an interrupted thread would close that.
  */
 final class DiskWalFile implements WalFile {
 
-    private static final int MOST_OPEN = 128;
+    private static final int MAX_OPEN = 128;
 
-    private static final Semaphore OPEN_FILES = new Semaphore(MOST_OPEN);
+    private static final Semaphore OPEN_FILES = new Semaphore(MAX_OPEN);
 
     private final Path path;
     private boolean closed;

@@ -13,7 +13,7 @@ import java.util.Set;
 /**
  * Gives one name to spans whose names differ only in a part that varies: {@code GET /orders/17} is
  * {@code GET /orders/<_>}. A part varies if it looks like an id, or if there have been more than
- * {@link #MOST_VALUES} others in its place.
+ * {@link #MAX_VALUES} others in its place.
  *
  * <p>Cost per span: an array lookup, unless the name is new.
  */
@@ -25,10 +25,10 @@ final class SpanNamePatterns {
     /**
      * The number of distinct values after which a part of otherwise equal names counts as variable.
      */
-    static final int MOST_VALUES = 100;
+    static final int MAX_VALUES = 100;
 
     /** The limit on names that patterns are learned from. */
-    private static final int MOST_NAMES = 10_000;
+    private static final int MAX_NAMES = 10_000;
 
     /** A part is an id if it has this many digits, or only digits. */
     private static final int DIGITS_OF_IDS = 3;
@@ -81,7 +81,7 @@ final class SpanNamePatterns {
         if (parts.size() < 2 * FEWEST_PARTS - 1) {
             return String.join("", parts);
         }
-        boolean isNew = names.size() < MOST_NAMES && names.add(String.join("", parts));
+        boolean isNew = names.size() < MAX_NAMES && names.add(String.join("", parts));
         for (int p = 0; p < parts.size(); p += 2) {
             String part = parts.set(p, VARIES);
             if (part.isEmpty() || !varies(String.join("", parts), isNew)) {
@@ -93,10 +93,10 @@ final class SpanNamePatterns {
 
     private boolean varies(String common, boolean isNew) {
         int values = isNew ? alike.merge(common, 1, Integer::sum) : alike.getOrDefault(common, 0);
-        if (values == MOST_VALUES + 1 && isNew) {
+        if (values == MAX_VALUES + 1 && isNew) {
             patterns = new int[64]; // names that were seen before have this pattern, too
         }
-        return values > MOST_VALUES;
+        return values > MAX_VALUES;
     }
 
     /** Splits a name into alternating parts and separators. */

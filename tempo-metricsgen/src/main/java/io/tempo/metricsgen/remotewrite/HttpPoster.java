@@ -38,7 +38,7 @@ final class HttpPoster implements AutoCloseable {
     private static final Duration IDLE = Duration.ofMinutes(2);
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
-    private static final long MOST_RESPONSE_BYTES = 1 << 20;
+    private static final long MAX_RESPONSE_BYTES = 1 << 20;
 
     private final Duration timeout;
     private final String serverName;
@@ -125,7 +125,7 @@ final class HttpPoster implements AutoCloseable {
                         .factory(connections)
                         .writeTimeout(timeout)
                         .responseTimeout(timeout)
-                        .maxResponseLength(MOST_RESPONSE_BYTES);
+                        .maxResponseLength(MAX_RESPONSE_BYTES);
         if (!serverName.isEmpty()) {
             client.endpointRemapper(this::named);
         }
@@ -163,7 +163,7 @@ final class HttpPoster implements AutoCloseable {
                     forwarding.send(
                             request.build(),
                             HttpResponse.BodyHandlers.limiting(
-                                    HttpResponse.BodyHandlers.ofByteArray(), MOST_RESPONSE_BYTES));
+                                    HttpResponse.BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES));
             ResponseHeadersBuilder received = ResponseHeaders.builder(response.statusCode());
             response.headers().map().forEach(received::add);
             return AggregatedHttpResponse.of(received.build(), HttpData.wrap(response.body()));

@@ -18,7 +18,7 @@ final class QueueSpace {
      */
     private static final int SEGMENTS = 64;
 
-    private static final long MOST_SEGMENT_BYTES = 16 << 20;
+    private static final long MAX_SEGMENT_BYTES = 16 << 20;
 
     private final long limit;
     private final AtomicLong used = new AtomicLong();
@@ -66,6 +66,6 @@ final class QueueSpace {
 
     /** The size limit of a file, which a single record may exceed. */
     long segmentBytes() {
-        return Math.min(MOST_SEGMENT_BYTES, limit / SEGMENTS);
+        return Math.min(MAX_SEGMENT_BYTES, limit / SEGMENTS);
     }
 }

@@ -47,7 +47,7 @@ final class WriteEndpoint implements AutoCloseable {
                     "user-agent",
                     "x-prometheus-remote-write-version");
 
-    private static final int MOST_WORDS = 400;
+    private static final int MAX_WORDS = 400;
 
     /** The upper limit on a pause that a receiver asks for. */
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(5);
@@ -262,7 +262,7 @@ final class WriteEndpoint implements AutoCloseable {
     /** Shortens a receiver's response to fit into a log line. */
     private static String oneLine(String text) {
         String line = text.replaceAll("[\\p{Cntrl}\\s]+", " ").strip();
-        return line.length() <= MOST_WORDS ? line : line.substring(0, MOST_WORDS) + "…";
+        return line.length() <= MAX_WORDS ? line : line.substring(0, MAX_WORDS) + "…";
     }
 
     /** The configured name, or the position in the list. */

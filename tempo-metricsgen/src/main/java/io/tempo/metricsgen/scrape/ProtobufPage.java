@@ -68,7 +68,7 @@ final class ProtobufPage implements SampleSink {
     private static final int NANOS = 2;
 
     /** A message is buffered until its length is known, so a larger family is sent as several. */
-    private static final int MOST_MESSAGE_BYTES = 256 << 10;
+    private static final int MAX_MESSAGE_BYTES = 256 << 10;
 
     private final OutputStream out;
     private final byte[] traceIdLabel;
@@ -248,7 +248,7 @@ final class ProtobufPage implements SampleSink {
 
     @Override
     public void flush() {
-        if (message.size() >= MOST_MESSAGE_BYTES) {
+        if (message.size() >= MAX_MESSAGE_BYTES) {
             family(family, type, help);
         }
         try {

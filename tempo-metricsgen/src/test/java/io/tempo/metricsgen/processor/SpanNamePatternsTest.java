@@ -39,7 +39,7 @@ class SpanNamePatternsTest {
     @Test
     void aPartThatIsAlwaysDifferentVaries() {
         assertThat(patterns.of(0)).isZero();
-        for (int i = 0; i < SpanNamePatterns.MOST_VALUES; i++) {
+        for (int i = 0; i < SpanNamePatterns.MAX_VALUES; i++) {
             String user = "" + (char) ('a' + i % 26) + (char) ('a' + i / 26);
             assertThat(pattern("GET /users/" + user)).isEqualTo("GET /users/" + user);
             assertThat(pattern("GET /" + user)).isEqualTo("GET /" + user);

@@ -5,8 +5,8 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.server.Admission;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.server.Requester;
 
 import java.util.List;
 
@@ -19,9 +19,9 @@ record QueryTenants(boolean several) {
 
     /** The tenants of a request, sorted, each once. */
     List<TenantId> resolve(ServiceRequestContext ctx) throws ApiException {
-        Admission admission = Admission.of(ctx);
+        Requester requester = Requester.of(ctx);
         try {
-            return several ? admission.tenants() : List.of(admission.tenant());
+            return several ? requester.tenants() : List.of(requester.tenant());
         } catch (RequestException e) {
             // Tempo ends only this message with a line break.
             String end = e.code() == Status.Code.UNAUTHENTICATED ? "\n" : "";

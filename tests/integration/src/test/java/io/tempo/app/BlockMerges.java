@@ -27,7 +27,7 @@ import java.util.concurrent.Future;
 final class BlockMerges implements AutoCloseable {
 
     private static final TenantId TENANT = TenantId.SINGLE_TENANT;
-    private static final int MOST_INPUTS = 5;
+    private static final int MAX_INPUTS = 5;
 
     private final BlockStore store;
     private final ExecutorService thread = Executors.newSingleThreadExecutor();
@@ -102,7 +102,7 @@ final class BlockMerges implements AutoCloseable {
             }
         }
         metas.sort((a, b) -> Integer.compare(a.compactionLevel(), b.compactionLevel()));
-        return metas.subList(0, Math.min(MOST_INPUTS, metas.size()));
+        return metas.subList(0, Math.min(MAX_INPUTS, metas.size()));
     }
 
     @Override

@@ -30,7 +30,7 @@ public final class DiskSpace {
     private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
 
     /** A disk is nearly full with less free space than this, or than a tenth of a small disk. */
-    private static final long MOST_RESERVED = 2L << 30;
+    private static final long MAX_RESERVED = 2L << 30;
 
     /** Deleting pauses after this many blocks in a row freed nothing. One may be other writers. */
     private static final int FUTILE_DELETIONS = 2;
@@ -63,7 +63,7 @@ public final class DiskSpace {
 
     private long reserved(Disk.Room room) {
         return Math.max(
-                Math.min(MOST_RESERVED, room.total() / 10), context.settings().leastFreeBytes());
+                Math.min(MAX_RESERVED, room.total() / 10), context.settings().leastFreeBytes());
     }
 
     private long usable() throws IOException {

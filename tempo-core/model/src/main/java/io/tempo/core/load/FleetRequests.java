@@ -21,7 +21,7 @@ final class FleetRequests extends RequestWriter {
     private static final int HOPS = 8;
     private static final int COHORTS_BETWEEN_HOPS = 32;
     private static final long HOP_NANOS = 1_400 * MILLISECOND;
-    private static final int MOST_TRACES = 16;
+    private static final int MAX_TRACES = 16;
 
     FleetRequests(long seed) {
         super(seed);
@@ -105,11 +105,11 @@ final class FleetRequests extends RequestWriter {
     void writeSpans(long number, long nowNanos) {
         int hop = hop(number);
         long cohort = cohort(number);
-        int traces = 2 + Math.floorMod(hash(cohort, -6), MOST_TRACES - 1);
+        int traces = 2 + Math.floorMod(hash(cohort, -6), MAX_TRACES - 1);
         long server = hop * 3L + 1;
         long caller = hop == HOPS - 1 ? 0 : server + 4;
         for (int t = 0; t < traces; t++) {
-            long trace = cohort * MOST_TRACES + t;
+            long trace = cohort * MAX_TRACES + t;
             long end = nowNanos - below(50) * MILLISECOND;
             long duration = hop * HOP_NANOS + 20 * MILLISECOND + below(200_000_000);
             span(trace, server + 2, server, SPAN_KIND_CLIENT, end - 9_000, below(9_000_000));

@@ -19,7 +19,7 @@ public final class Eventually {
     private static final long LONGEST_PAUSE_MILLIS = 50;
 
     /** The longest pause between checks that are slow themselves. */
-    private static final long MOST_AFTER_LONG_MILLIS = 1_000;
+    private static final long MAX_AFTER_LONG_MILLIS = 1_000;
 
     private Eventually() {}
 
@@ -84,7 +84,7 @@ public final class Eventually {
                     throw failure("waited in vain until ", awaited, last);
                 }
                 // Leaves most of the CPU to the awaited work.
-                Thread.sleep(Math.max(pause, Math.min(4 * took, MOST_AFTER_LONG_MILLIS)));
+                Thread.sleep(Math.max(pause, Math.min(4 * took, MAX_AFTER_LONG_MILLIS)));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -19,7 +19,7 @@ import java.util.function.Function;
  * }</pre>
  *
  * <p>The server's {@link Gate} checks each request before the service sees it. The service then
- * takes its tenants from {@link Admission#of}. A {@link CrossOrigin} decorator goes outside, since
+ * takes its tenants from {@link Requester#of}. A {@link CrossOrigin} decorator goes outside, since
  * a preflight request has no credentials.
  */
 public enum Access implements Function<HttpService, HttpService> {

@@ -230,16 +230,16 @@ public final class Gate implements DecoratingHttpServiceFunction {
             HttpService service,
             ServiceRequestContext ctx,
             HttpRequest request) {
-        Admission admission =
-                new Admission(access, identity, rules.multitenancy(), request.headers());
+        Requester requester =
+                new Requester(access, identity, rules.multitenancy(), request.headers());
         try {
-            admission.authorize();
+            requester.authorize();
         } catch (RequestException e) {
             // Collectors and proxies do not always show the answer to anyone.
-            warnings.warn(admission.caller(), "refused a request: {}", e.getMessage());
+            warnings.warn(requester.caller(), "refused a request: {}", e.getMessage());
             return refuse(request, "permission", e);
         }
-        admission.attachTo(ctx);
+        requester.attachTo(ctx);
         try {
             return service.serve(ctx, request);
         } catch (Exception e) {

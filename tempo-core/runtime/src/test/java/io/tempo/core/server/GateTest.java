@@ -50,13 +50,13 @@ class GateTest {
 
     private static final HttpService ECHO =
             (ctx, request) -> {
-                Admission admission = Admission.of(ctx);
+                Requester requester = Requester.of(ctx);
                 try {
                     String named = ctx.queryParam("tenant");
                     return HttpResponse.of(
                             "%s %s",
-                            admission.caller(),
-                            named == null ? admission.tenants() : admission.tenantOr(named));
+                            requester.caller(),
+                            named == null ? requester.tenants() : requester.tenantOr(named));
                 } catch (RequestException e) {
                     return Refusals.answer(request.headers(), e);
                 }

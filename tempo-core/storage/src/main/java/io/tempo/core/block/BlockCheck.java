@@ -24,7 +24,7 @@ public final class BlockCheck {
     private static final int ROWS = 1 << 10;
 
     /** Shards of the bloom filter that are reported as unreadable. */
-    private static final int MOST_SHARDS = 10;
+    private static final int MAX_SHARDS = 10;
 
     private final BlockMeta meta;
     private final BlockSource source;
@@ -60,9 +60,7 @@ public final class BlockCheck {
 
     private void bloom() {
         // A damaged meta may state any number of shards.
-        for (int shard = 0;
-                shard < meta.bloomShardCount() && damage.size() < MOST_SHARDS;
-                shard++) {
+        for (int shard = 0; shard < meta.bloomShardCount() && damage.size() < MAX_SHARDS; shard++) {
             try {
                 bloom.add(source.bloom(shard, name + BloomFilter.objectName(shard)));
             } catch (IOException e) {

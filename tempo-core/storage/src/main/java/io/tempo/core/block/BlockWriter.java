@@ -41,7 +41,7 @@ public final class BlockWriter implements AutoCloseable {
      * @throws IOException what the sink throws
      */
     public BlockWriter(BlockSpec spec, BlockSink sink) throws IOException {
-        this(spec, sink, RowGroupCutter.MOST_COPIED_BYTES);
+        this(spec, sink, RowGroupCutter.MAX_COPIED_BYTES);
     }
 
     BlockWriter(BlockSpec spec, BlockSink sink, long mostCopiedBytes) throws IOException {

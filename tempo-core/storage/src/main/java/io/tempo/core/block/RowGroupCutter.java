@@ -18,7 +18,7 @@ final class RowGroupCutter {
      * Copied traces with more heap bytes than this are written as a row group, whatever its
      * estimated size, which does not count the lengths of texts.
      */
-    static final long MOST_COPIED_BYTES = 512 << 20;
+    static final long MAX_COPIED_BYTES = 512 << 20;
 
     private final ParquetWriter out;
     private final BlockSchema schema;

@@ -52,7 +52,7 @@ final class ChunkWriter implements AutoCloseable {
      * Strings without a dictionary are checked, hashed, compared and encoded. Up to so many bytes
      * of them are first copied into their order, so that only one pass misses the caches.
      */
-    private static final int MOST_GATHERED = 1 << 24;
+    private static final int MAX_GATHERED = 1 << 24;
 
     /**
      * A chunk that was written.
@@ -110,7 +110,7 @@ final class ChunkWriter implements AutoCloseable {
                 mostDistinct = dictionary.size();
                 dictionary.clear();
                 mapped = false;
-                if (data.stringBytes(0, data.valueCount()) <= MOST_GATHERED) {
+                if (data.stringBytes(0, data.valueCount()) <= MAX_GATHERED) {
                     data = data.gathered();
                 }
             }

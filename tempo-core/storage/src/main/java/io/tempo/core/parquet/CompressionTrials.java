@@ -9,7 +9,7 @@ final class CompressionTrials {
     /** Pages that shrink by less than this fraction are not worth compressing. */
     private static final int LEAST_PART = 32;
 
-    private static final int MOST_SKIPPED = 16;
+    private static final int MAX_SKIPPED = 16;
 
     private int skipped = 1;
     private int toSkip;
@@ -23,7 +23,7 @@ final class CompressionTrials {
     void add(int before, int after) {
         if (after > before - before / LEAST_PART) {
             toSkip = skipped;
-            skipped = Math.min(2 * skipped, MOST_SKIPPED);
+            skipped = Math.min(2 * skipped, MAX_SKIPPED);
         } else {
             skipped = 1;
             toSkip = 0;

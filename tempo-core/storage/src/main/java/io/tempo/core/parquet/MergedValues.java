@@ -11,10 +11,10 @@ import io.tempo.core.parquet.schema.PhysicalType;
  */
 final class MergedValues {
 
-    private static final int MOST_KEPT = 1 << 24;
+    private static final int MAX_KEPT = 1 << 24;
 
     /** Repeated long strings may expand to far more than the size of a file. */
-    private static final int MOST_TEXT = 1 << 28;
+    private static final int MAX_TEXT = 1 << 28;
 
     private int[] ids = new int[0];
     private long[] numbers = new long[0];
@@ -63,16 +63,16 @@ final class MergedValues {
         dictionary = null;
         known = null;
         inOrder = null;
-        if (text.length > MOST_KEPT) {
+        if (text.length > MAX_KEPT) {
             text = new byte[0];
         }
-        if (textEnd.length > MOST_KEPT) {
+        if (textEnd.length > MAX_KEPT) {
             textEnd = new int[0];
         }
-        if (ids.length > MOST_KEPT) {
+        if (ids.length > MAX_KEPT) {
             ids = new int[0];
         }
-        if (numbers.length > MOST_KEPT) {
+        if (numbers.length > MAX_KEPT) {
             numbers = new long[0];
         }
     }
@@ -96,7 +96,7 @@ final class MergedValues {
                 size = Math.addExact(size, values);
             }
         }
-        if (length > MOST_TEXT) {
+        if (length > MAX_TEXT) {
             return false;
         }
         if (text.length < length) {

@@ -33,7 +33,7 @@ final class PageWriter implements AutoCloseable {
     private static final int LEAST_STRINGS_APART = 1 << 12;
 
     /** Scratch space that a very large row has grown beyond this is freed after its chunk. */
-    private static final int MOST_KEPT_BYTES = 1 << 23;
+    private static final int MAX_KEPT_BYTES = 1 << 23;
 
     private static final int TRIED_NUMBERS = 1 << 9;
 
@@ -110,8 +110,8 @@ final class PageWriter implements AutoCloseable {
     void end() {
         data = null;
         ids = null;
-        plain.clearAndShrink(MOST_KEPT_BYTES);
-        packed.clearAndShrink(MOST_KEPT_BYTES);
+        plain.clearAndShrink(MAX_KEPT_BYTES);
+        packed.clearAndShrink(MAX_KEPT_BYTES);
     }
 
     /** Where in the file the next page begins. */

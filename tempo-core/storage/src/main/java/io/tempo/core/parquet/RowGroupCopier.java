@@ -18,7 +18,7 @@ import java.nio.ByteBuffer;
 public final class RowGroupCopier {
 
     /** Indexes that take more than this are not copied. */
-    private static final int MOST_INDEX_BYTES = 1 << 26;
+    private static final int MAX_INDEX_BYTES = 1 << 26;
 
     private static final long READ_AHEAD_BYTES = 8 << 20;
 
@@ -62,7 +62,7 @@ public final class RowGroupCopier {
 
     /** Whether the file has all that a copy needs. */
     public boolean canCopy() {
-        return indexStart >= 0 && reader.size() - indexStart <= MOST_INDEX_BYTES;
+        return indexStart >= 0 && reader.size() - indexStart <= MAX_INDEX_BYTES;
     }
 
     /**

@@ -8,19 +8,19 @@ final class ZstdFrame {
     /** The content is one segment, whose size follows in four bytes. */
     private static final int DESCRIPTOR = 0xA0;
 
-    private static final int MOST_IN_BLOCK = 1 << 17;
+    private static final int MAX_IN_BLOCK = 1 << 17;
 
     private ZstdFrame() {}
 
     /** Appends a frame that holds bytes as they are. */
     static void writeStored(byte[] from, int offset, int length, ByteSink out) {
-        out.reserve(Math.addExact(length, 9 + 3 * (1 + length / MOST_IN_BLOCK)));
+        out.reserve(Math.addExact(length, 9 + 3 * (1 + length / MAX_IN_BLOCK)));
         out.putInt(MAGIC);
         out.write(DESCRIPTOR);
         out.putInt(length);
         int at = 0;
         do {
-            int size = Math.min(MOST_IN_BLOCK, length - at);
+            int size = Math.min(MAX_IN_BLOCK, length - at);
             int last = at + size == length ? 1 : 0;
             int block = size << 3 | last; // the two bits between them are 0: a raw block
             out.write(block);

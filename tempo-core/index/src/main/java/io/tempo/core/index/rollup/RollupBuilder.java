@@ -27,13 +27,13 @@ final class RollupBuilder implements IndexPart.Builder {
 
     private static final int BLOCK_BYTES_PER_GROUP = 4000;
     private static final int LEAST_GROUPS = 1000;
-    private static final int MOST_GROUPS = 30_000;
+    private static final int MAX_GROUPS = 30_000;
     private static final int GROUP_BYTES = 500;
 
     /** Six tiers each have a buffer and layers, three of them exemplars; few fill all of that. */
     private static final int MEMORY_SHARES = 16;
 
-    private static final long MOST_TIER_BYTES = 8 << 20;
+    private static final long MAX_TIER_BYTES = 8 << 20;
 
     /** A layer is stored beside a finer one only if it is this many times smaller. */
     private static final int LEAST_GAIN = 3;
@@ -54,8 +54,8 @@ final class RollupBuilder implements IndexPart.Builder {
         long affordable =
                 Math.min(
                         block.meta().size() / BLOCK_BYTES_PER_GROUP, memoryBytes / 4 / GROUP_BYTES);
-        this.maxGroups = Math.clamp(affordable, LEAST_GROUPS, MOST_GROUPS);
-        this.tierBytes = Math.min(MOST_TIER_BYTES, memoryBytes / MEMORY_SHARES);
+        this.maxGroups = Math.clamp(affordable, LEAST_GROUPS, MAX_GROUPS);
+        this.tierBytes = Math.min(MAX_TIER_BYTES, memoryBytes / MEMORY_SHARES);
         for (View view : View.values()) {
             views.put(view, builder(view, view.dimensions.size()));
         }
@@ -119,7 +119,7 @@ final class RollupBuilder implements IndexPart.Builder {
 
     /** Keeps the pages that fit the budget, without those that others make unnecessary. */
     private void keep(List<Section> sections) throws IOException {
-        long maxPageBytes = Math.min(MOST_TIER_BYTES, maxBytes - bytes(kept));
+        long maxPageBytes = Math.min(MAX_TIER_BYTES, maxBytes - bytes(kept));
         Map<Section, byte[]> pages = new HashMap<>(kept);
         for (ViewBuilder view : views.values()) {
             pages.putAll(view.pages(sections, maxPageBytes));

@@ -26,7 +26,7 @@ public final class RollupQuery {
     private static final int BYTES_WORTH_A_READ = 512 << 10;
 
     /** Larger reads would push everything else out of the cache. */
-    private static final int MOST_CACHED_BYTES = 2 << 20;
+    private static final int MAX_CACHED_BYTES = 2 << 20;
 
     /** A batch ends with the block that takes it beyond this. */
     private static final int BATCH_BYTES = 4 << 20;
@@ -174,7 +174,7 @@ public final class RollupQuery {
 
         private void read(int from, int to, Map<Integer, ByteBuffer> pages) throws IOException {
             List<ByteBuffer> uncached = null;
-            if (RollupPart.bytes(file, from, to) <= MOST_CACHED_BYTES) {
+            if (RollupPart.bytes(file, from, to) <= MAX_CACHED_BYTES) {
                 file.prefetch(SECTIONS, from, to);
             } else {
                 uncached = file.pages(SECTIONS, from, to);

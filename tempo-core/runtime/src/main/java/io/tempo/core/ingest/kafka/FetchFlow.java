@@ -15,10 +15,10 @@ import java.util.Set;
 final class FetchFlow {
 
     /** A partition is paused at this many queued bytes, until half of them have been taken. */
-    private static final long MOST_QUEUED_OF_ONE = 8 << 20;
+    private static final long MAX_QUEUED_OF_ONE = 8 << 20;
 
     /** The limit for all partitions together; beyond it, those with queued records are paused. */
-    private static final long MOST_QUEUED = 64 << 20;
+    private static final long MAX_QUEUED = 64 << 20;
 
     private final Consumer<?, ?> consumer;
     private final DamagedBatches damaged;
@@ -79,9 +79,9 @@ final class FetchFlow {
             return false;
         }
         long own = partition.queuedBytes();
-        if (own >= MOST_QUEUED_OF_ONE || (queued >= MOST_QUEUED && own > 0)) {
+        if (own >= MAX_QUEUED_OF_ONE || (queued >= MAX_QUEUED && own > 0)) {
             return false;
         }
-        return !isPaused || own <= MOST_QUEUED_OF_ONE / 2;
+        return !isPaused || own <= MAX_QUEUED_OF_ONE / 2;
     }
 }

@@ -19,9 +19,9 @@ import io.tempo.core.config.schema.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.stored.OverridesStore.Stored;
 import io.tempo.core.server.Access;
-import io.tempo.core.server.Admission;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.server.Requester;
 import io.tempo.core.storage.PreconditionFailedException;
 
 import org.slf4j.Logger;
@@ -93,7 +93,7 @@ public final class OverridesApi {
     private static HttpResponse answer(
             Endpoint endpoint, ServiceRequestContext ctx, HttpData body) {
         try {
-            return endpoint.serve(ctx, Admission.of(ctx).tenant(), body.array());
+            return endpoint.serve(ctx, Requester.of(ctx).tenant(), body.array());
         } catch (RequestException e) {
             return PlainText.line(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
         } catch (IllegalArgumentException e) {
@@ -215,7 +215,7 @@ public final class OverridesApi {
     }
 
     private static String caller(ServiceRequestContext ctx) {
-        return Admission.of(ctx).caller();
+        return Requester.of(ctx).caller();
     }
 
     private static HttpResponse changedMeanwhile() {

@@ -31,7 +31,7 @@ final class SimulatedProducer implements SimulatedClient {
     private static final long LEAST_LINGER_MILLIS = 100;
 
     /** The default of a topic's {@code message.timestamp.after.max.ms}. */
-    private static final long MOST_AHEAD_MILLIS = Duration.ofHours(1).toMillis();
+    private static final long MAX_AHEAD_MILLIS = Duration.ofHours(1).toMillis();
 
     private final Cluster cluster;
     private final Timeline time;
@@ -221,7 +221,7 @@ final class SimulatedProducer implements SimulatedClient {
         List<RecordBatch.Entry> entries = batch.entries();
         if (stamped) {
             entries = entries.stream().map(entry -> entry.at(now)).toList();
-        } else if (entries.stream().anyMatch(e -> e.timestamp() > now + MOST_AHEAD_MILLIS)) {
+        } else if (entries.stream().anyMatch(e -> e.timestamp() > now + MAX_AHEAD_MILLIS)) {
             throw new InvalidTimestampException(
                     "One or more records have been rejected due to invalid timestamp");
         }

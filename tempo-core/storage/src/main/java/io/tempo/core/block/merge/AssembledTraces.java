@@ -26,7 +26,7 @@ final class AssembledTraces {
     /** Gaps of up to this many rows are read through, instead of starting another read. */
     private static final int LARGEST_GAP = 64;
 
-    private static final int MOST_ROWS_AT_ONCE = 1 << 10;
+    private static final int MAX_ROWS_AT_ONCE = 1 << 10;
 
     private final SpanColumnsBuilder builder = new SpanColumnsBuilder();
     private SortedTraces traces;
@@ -79,7 +79,7 @@ final class AssembledTraces {
             int from = next;
             while (++next < rows.length
                     && rows[next] - rows[next - 1] <= LARGEST_GAP
-                    && rows[next] - rows[from] < MOST_ROWS_AT_ONCE) {}
+                    && rows[next] - rows[from] < MAX_ROWS_AT_ONCE) {}
             read(range, rows, from, next);
         }
     }

@@ -51,7 +51,7 @@ public final class BlockMerger {
     /** Enough for row groups of the usual size. */
     public static final long DEFAULT_MEMORY_BYTES = 192 << 20;
 
-    private static final int MOST_READ_AHEAD_BYTES = 8 << 20;
+    private static final int MAX_READ_AHEAD_BYTES = 8 << 20;
 
     private final BlockSpec spec;
     private final DropFilter filter;
@@ -160,7 +160,7 @@ public final class BlockMerger {
 
     private void write(MergePlan plan) throws IOException {
         List<RowSource> sources = new ArrayList<>();
-        long readAhead = Math.min(MOST_READ_AHEAD_BYTES, memoryBytes / 4 / plan.ranges.size());
+        long readAhead = Math.min(MAX_READ_AHEAD_BYTES, memoryBytes / 4 / plan.ranges.size());
         for (MergePlan.Range range : plan.ranges) {
             sources.add(range.input.rows(range.rowGroup, range.fromRow, range.toRow, readAhead));
         }

@@ -17,10 +17,10 @@ import java.util.Optional;
  * The caller and the tenants of a request that the {@link Gate} has admitted. This is the only
  * class that reads {@code X-Scope-OrgID}. Immutable.
  */
-public final class Admission {
+public final class Requester {
 
-    private static final AttributeKey<Admission> KEY =
-            AttributeKey.valueOf(Admission.class, "admission");
+    private static final AttributeKey<Requester> KEY =
+            AttributeKey.valueOf(Requester.class, "admission");
     private static final String HEADER = "x-scope-orgid";
 
     private final Access access;
@@ -34,7 +34,7 @@ public final class Admission {
     /** The values of the header, without empty ones. */
     private final List<String> named;
 
-    Admission(
+    Requester(
             Access access,
             Optional<Identity> identity,
             boolean multitenancy,
@@ -50,7 +50,7 @@ public final class Admission {
     }
 
     /** The admission of a request to a route that has declared its {@link Access}. */
-    public static Admission of(ServiceRequestContext ctx) {
+    public static Requester of(ServiceRequestContext ctx) {
         return Objects.requireNonNull(ctx.attr(KEY), "the route has declared no access");
     }
 
