@@ -2,6 +2,8 @@ package io.tempo.querier.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.search.Stripes;
 import io.tempo.core.jobs.JobFailureKind;
 import io.tempo.core.jobs.JobMessage;
 import io.tempo.core.model.TenantId;
@@ -13,7 +15,9 @@ import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.Test;
 
+import java.time.Instant;
 import java.util.List;
+import java.util.UUID;
 
 /** What a querier says of jobs that it could not do. */
 final class JobExecutionTest {
@@ -40,6 +44,30 @@ final class JobExecutionTest {
                                     throw (RuntimeException) thrown;
                                 });
         return ((JobExecution.Outcome.Failed) outcome).message().getKind();
+    }
+
+    @Test
+    void aJobKeepsItsStripes() {
+        BlockMeta meta =
+                new BlockMeta(
+                        "vParquet5",
+                        new UUID(0, 1),
+                        "t",
+                        Instant.EPOCH,
+                        Instant.EPOCH,
+                        1,
+                        1,
+                        0,
+                        3,
+                        1,
+                        1,
+                        List.of(),
+                        1);
+        for (Stripes stripes : List.of(new Stripes(0, 1), new Stripes(4, 6), Stripes.ALL)) {
+            Scope scope = new Scope.StoredBlock(meta, 1, 2, stripes);
+            Job job = new Job(new TenantId("t"), new Task.FindTraces(List.of()), scope);
+            assertThat(JobCodec.decode(JobCodec.encode(job)).scope()).isEqualTo(scope);
+        }
     }
 
     @Test

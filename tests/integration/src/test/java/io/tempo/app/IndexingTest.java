@@ -68,7 +68,7 @@ class IndexingTest {
         S3TestServer s3 = S3TestServer.shared();
         writeBlocks("backend: s3, s3: " + S3TestServer.yaml(s3.port(), s3.newBucket()));
 
-        answersFromRollups(start("all", ""));
+        answersFromIndexes(start("all", ""));
     }
 
     @Test
@@ -77,7 +77,7 @@ class IndexingTest {
         String keys = Azurite.yaml(azure.port(), azure.newContainer());
         writeBlocks("backend: azure, azure: {" + keys + "}");
 
-        answersFromRollups(start("all", ""));
+        answersFromIndexes(start("all", ""));
     }
 
     @Test
@@ -86,7 +86,7 @@ class IndexingTest {
         String peers = "peers: {enabled: true, heartbeat_timeout: 5m}";
         start("all", peers);
         TempoProcess standby = start("all", peers);
-        answersFromRollups(standby);
+        answersFromIndexes(standby);
         IndexEntry before = dayFiles().getFirst();
 
         String url = "--url=http://localhost:" + standby.httpPort();
@@ -189,7 +189,7 @@ class IndexingTest {
                                 .hasSize(4));
     }
 
-    private void answersFromRollups(TempoProcess process) throws Exception {
+    private void answersFromIndexes(TempoProcess process) throws Exception {
         awaitDayFile();
         String path =
                 "/api/metrics/query_range?explain=1&step=1350&start=%d&end=%d&q="
@@ -205,6 +205,30 @@ class IndexingTest {
                     .isEqualTo(3);
             assertThat(answer.get("series")).hasSize(2).isEqualTo(scanned.get("series"));
             assertThat(answer.findValues("exemplars")).isNotEmpty();
+            findsTracesAndTags(client);
         }
+    }
+
+    private static void findsTracesAndTags(TempoClient client) throws Exception {
+        String range =
+                "start=%d&end=%d".formatted(DAY.getEpochSecond(), DAY.getEpochSecond() + 86_400);
+        JsonNode found =
+                client.json(
+                        "/api/search?explain=1&"
+                                + range
+                                + "&q="
+                                + TestTempo.encode("{ trace:id = \"19\" }"));
+        assertThat(found.get("traces")).hasSize(1);
+        assertThat(found.at("/explain/index/excludedBlocks").asInt()).isEqualTo(2);
+
+        JsonNode names = client.json("/api/v2/search/tag/name/values?" + range);
+        JsonNode scanned = client.json("/api/v2/search/tag/name/values?index=false&" + range);
+        assertThat(names.get("tagValues")).hasSize(2).isEqualTo(scanned.get("tagValues"));
+        assertThat(names.at("/metrics/totalJobs").asInt())
+                .isLessThan(scanned.at("/metrics/totalJobs").asInt());
+
+        assertThat(client.json("/api/v2/traces/19").at("/trace/resourceSpans"))
+                .hasSize(1)
+                .isEqualTo(client.json("/api/v2/traces/19?index=false").at("/trace/resourceSpans"));
     }
 }
