@@ -317,6 +317,7 @@ public final class RowRange {
         byte[] repetition = data.repetition();
         byte[] definition = data.definition();
         int entries = data.entries();
+        int traces = 0;
         int resources = 0;
         int scopes = 0;
         int previous = 0;
@@ -327,8 +328,12 @@ public final class RowRange {
                 throw damaged(leaf, "has an invalid repetition level at entry " + i + " (the previous entry is undefined)");
             }
             previous = d;
-            resources += r <= 1 && d >= 1 ? 1 : 0;
-            scopes += r <= 2 && d >= 2 ? 1 : 0;
+            traces += begins(0, r, d);
+            resources += begins(1, r, d);
+            scopes += begins(2, r, d);
+        }
+        if (traces > rows()) {
+            throw damaged(leaf, "has more than " + rows() + " rows");
         }
         int[] traceSpanStart = new int[rows() + 1];
         int[] resourceSpanStart = new int[resources + 1];
@@ -340,18 +345,13 @@ public final class RowRange {
         for (int i = 0; i < entries; i++) {
             int r = repetition[i];
             int d = definition[i];
-            if (r == 0) {
-                if (trace == rows()) {
-                    throw damaged(leaf, "has more than " + rows() + " rows");
-                }
-                traceSpanStart[trace++] = span;
-            }
-            if (r <= 1 && d >= 1) {
-                resourceSpanStart[resource++] = span;
-            }
-            if (r <= 2 && d >= 2) {
-                scopeSpanStart[scope++] = span;
-            }
+            // The next free place is overwritten until an owner begins: branches would mispredict.
+            traceSpanStart[trace] = span;
+            resourceSpanStart[resource] = span;
+            scopeSpanStart[scope] = span;
+            trace += begins(0, r, d);
+            resource += begins(1, r, d);
+            scope += begins(2, r, d);
             span += d == SPAN_LEVEL ? 1 : 0;
         }
         if (trace != rows() || span != data.valueCount()) {
@@ -364,6 +364,11 @@ public final class RowRange {
         resourceSpanStart[resource] = span;
         scopeSpanStart[scope] = span;
         return new Structure(traceSpanStart, resourceSpanStart, scopeSpanStart);
+    }
+
+    /** 1 if {@code repetition <= level <= definition}, so that an owner begins; else 0. */
+    private static int begins(int level, int repetition, int definition) {
+        return ((repetition - level - 1) & (level - 1 - definition)) >>> 31;
     }
 
     /**
