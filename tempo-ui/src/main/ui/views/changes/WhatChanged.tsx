@@ -1,14 +1,15 @@
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 
 import { changesOf, type SideFigures } from '../../api/changes';
 import { amount, count, duration } from '../../parts/format';
-import { Warnings } from '../../parts/Parts';
+import { Problem, Warnings } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
 import { QueryBar } from '../../query/QueryBar';
 import { againstOf, sidesOf } from '../../query/sides';
+import { fitted, hasPipe, selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
-import { rangeOf } from '../../state/range';
-import { useView } from '../../state/url';
+import { rangeOf, type Range } from '../../state/range';
+import { useView, type View } from '../../state/url';
 import { CallTree } from './CallTree';
 import { DifferingAttributes } from './DifferingAttributes';
 import { Findings } from './Findings';
@@ -17,9 +18,27 @@ import { SidesChart } from './SidesChart';
 
 /** How two sets of traces differ: in words, by attribute, and call by call. */
 export function WhatChanged() {
-  const address = useView();
+  const view = useView();
   const [again, setAgain] = useState(0);
-  const range = useMemo(() => rangeOf(address), [address.since, address.start, address.end, address.tenant, again]);
+  // On a young server all traces are in the last quarter of the range, which would leave none for the time before.
+  const fits = againstOf(view) === 'before' && !view.start;
+  const { value: range } = useAnswer(
+    async (signal) =>
+      fits ? fitted(selecting(view.q ?? ''), rangeOf(view), signal).catch(() => rangeOf(view)) : rangeOf(view),
+    [fits && view.q, fits, view.since, view.start, view.end, view.tenant, again],
+  );
+  useEffect(() => {
+    document.title = 'What changed – tempo';
+  }, []);
+  return (
+    <>
+      <QueryBar view={view} action="Compare" onAgain={() => setAgain((n) => n + 1)} />
+      {range && <Comparison address={view} range={range} />}
+    </>
+  );
+}
+
+function Comparison({ address, range }: { address: View; range: Range }) {
   const against = againstOf(address);
   const releases = useReleases(range, against === 'version');
   // Until the user chooses versions, those of the newest release are compared.
@@ -30,13 +49,9 @@ export function WhatChanged() {
     async (signal) => sides && { sides, overlap: against === 'rest', changes: await changesOf(sides, signal) },
     [JSON.stringify(sides), range],
   );
-  useEffect(() => {
-    document.title = 'What changed – tempo';
-  }, []);
   const isComparable = value && value.changes.current.sample.traces > 0 && value.changes.baseline.sample.traces > 0;
   return (
     <>
-      <QueryBar view={view} action="Compare" failure={failure} onAgain={() => setAgain((n) => n + 1)} />
       <SideChoice view={view} range={range} releases={releases} />
       <SidesChart view={view} range={range} sides={sides} releases={releases.value ?? []} />
       {!value && running && (
@@ -44,6 +59,7 @@ export function WhatChanged() {
           Comparing …
         </p>
       )}
+      {failure !== undefined && <Problem failure={failure} />}
       <Warnings texts={value?.changes.warnings} />
       {value && (
         <div class={running ? 'comparison older' : 'comparison'}>
@@ -54,7 +70,12 @@ export function WhatChanged() {
           {isComparable && (
             <>
               <Findings changes={value.changes} current={value.sides.current} />
-              <DifferingAttributes {...value} view={view} />
+              {/* After a pipeline, TraceQL reaches only the selected spans, and not the rest of their traces. */}
+              {value.overlap && hasPipe(value.sides.current.query) ? (
+                <p class="hint">Attributes are compared only for a query that is a list of conditions.</p>
+              ) : (
+                <DifferingAttributes {...value} view={view} />
+              )}
               <CallTree key={JSON.stringify(value.sides)} changes={value.changes} />
             </>
           )}

@@ -38,6 +38,15 @@ class ExploreTest {
     }
 
     @Test
+    void aYoungServerHasATimeBefore(Browser browser, RunningTempo tempo) {
+        browser.open(
+                tempo.address(
+                        "/ui/?p=changes&since=6h&q=%7B%20name%20=%20%22Load%20cart%22%20%7D"));
+        browser.see(".sides .keys:last-child", "median");
+        browser.see(".call-tree", "Load cart");
+    }
+
+    @Test
     void theChartsFollowTheChosenField(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/?p=explore&order=errors"));
         browser.click(".groups option", "Operation");
