@@ -32,7 +32,8 @@ class SearchTest {
 
     @Test
     void showMoreAddsTheNextPageOfTwoWeeks(Browser browser, RunningTempo tempo) {
-        browser.open(tempo.address("/ui/?limit=15&since=14d"));
+        // ExploreTest adds older traces to the shared server.
+        browser.open(tempo.address("/ui/?limit=15&since=14d&q=%7B%20name%20!=%20%22Brew%22%20%7D"));
         browser.see(".summary", "15 traces, the newest of 40");
         browser.click(".more button", "Show more");
         browser.see(".summary b", "40 traces");
