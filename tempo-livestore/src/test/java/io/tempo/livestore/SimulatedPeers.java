@@ -300,7 +300,7 @@ final class SimulatedPeers implements AutoCloseable {
                                     log,
                                     directory.resolve("scratch"),
                                     POLL.multipliedBy(3),
-                                    new LogPacing(Duration.ZERO, Duration.ZERO, Runnable::run),
+                                    new LogPacing(Duration.ZERO, Duration.ZERO, Runnable::run, 1),
                                     LiveStoreKit.LONG,
                                     1,
                                     false),

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.peers.Peer;
+import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.PreconditionFailedException;
 import io.tempo.core.storage.UnsupportedConditionException;
@@ -26,6 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
 
 /**
  * Writes the log of one incarnation. Records of all tenants are collected and written together
@@ -459,12 +461,17 @@ public final class BucketLog {
         } finally {
             lock.unlock();
         }
-        deleteUpTo(end);
+        deleteUpTo(end, pacing.parallelDeletes());
     }
 
-    private void deleteUpTo(long end) throws IOException {
-        for (long number = deleted.get(); number < end; number = deleted.incrementAndGet()) {
-            store.delete(LogObject.key(incarnation, number));
+    private void deleteUpTo(long end, int atOnce) throws IOException {
+        while (deleted.get() < end) {
+            long next = Math.min(end, deleted.get() + atOnce);
+            Concurrently.forEach(
+                    LongStream.range(deleted.get(), next).boxed().toList(),
+                    atOnce,
+                    number -> store.delete(LogObject.key(incarnation, number)));
+            deleted.set(next);
         }
     }
 
@@ -506,7 +513,8 @@ public final class BucketLog {
         if (mayHaveStrays) {
             SealedLog.propose(store, incarnation, emptyResult);
         }
-        deleteUpTo(written);
+        // In order, since a takeover after a crash starts from the last object.
+        deleteUpTo(written, 1);
         return true;
     }
 }

@@ -35,7 +35,7 @@ class BucketLogTest {
     @TempDir private Path folder;
 
     private BucketLog log(Duration interval) {
-        return log(new LogPacing(interval, Duration.ZERO, Runnable::run));
+        return log(new LogPacing(interval, Duration.ZERO, Runnable::run, 4));
     }
 
     private BucketLog log(LogPacing pacing) {
@@ -109,7 +109,7 @@ class BucketLogTest {
     }
 
     private static LogPacing stallingAfter(Duration stall) {
-        return new LogPacing(Duration.ZERO, stall, Thread::startVirtualThread);
+        return new LogPacing(Duration.ZERO, stall, Thread::startVirtualThread, 4);
     }
 
     @Test
