@@ -33,7 +33,7 @@ record MetricsAxis(long nowNanos, long cutoffNanos) {
                             + most
                             + " intervals; use at least "
                             + GoDuration.format((endNanos - startNanos - 1) / most + 1)
-                            + ", or a shorter time");
+                            + ", or a shorter time range");
         }
         long end = end(startNanos, endNanos);
         return isOneStep(end - startNanos, stepNanos)
