@@ -72,7 +72,6 @@ final class CauseApi {
             return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
         }
         MediaType type = request.contentType();
-        ctx.setMaxRequestLength(0);
         try (RequestBody body = RequestBody.collect(ctx, request, bodies, maxBodyBytes).join()) {
             body.acquire(DECODING_FACTOR * body.length());
             TraceDetails details =

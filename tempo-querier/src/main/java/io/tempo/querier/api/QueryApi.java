@@ -12,6 +12,7 @@ import io.grpc.ServerServiceDefinition;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
+import io.tempo.core.server.OwnLengthLimit;
 import io.tempo.core.server.PlainText;
 import io.tempo.querier.frontend.QueryFrontend;
 
@@ -98,7 +99,8 @@ public final class QueryApi implements AutoCloseable {
                 Access.READ.apply((ctx, request) -> PlainText.of(HttpStatus.OK, "echo\n")));
         add(server, api + "/traces/{traceID}", traces::v1);
         add(server, api + "/v2/traces/diff", differences::diff);
-        add(server, api + "/v2/traces/cause", (ctx, request, _) -> causes.ofSent(ctx, request));
+        HttpService ofSent = handler.service((ctx, request, _) -> causes.ofSent(ctx, request));
+        server.service(api + "/v2/traces/cause", new OwnLengthLimit(Access.READ.apply(ofSent)));
         add(server, api + "/v2/traces/{traceID}", traces::v2);
         add(server, api + "/v2/traces/{traceID}/cause", causes::ofStored);
         add(

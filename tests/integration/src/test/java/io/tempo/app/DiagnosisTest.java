@@ -295,7 +295,10 @@ class DiagnosisTest {
     private static byte[] largeTrace() {
         long start = ago(100).toEpochMilli() * 1_000_000;
         ExportTraceServiceRequest.Builder request = ExportTraceServiceRequest.newBuilder();
-        ScopeSpans.Builder spans = request.addResourceSpansBuilder().addScopeSpansBuilder();
+        // Above the length that the listener allows other requests.
+        String padding = "x".repeat(1 << 20);
+        ScopeSpans.Builder spans =
+                request.addResourceSpansBuilder().setSchemaUrl(padding).addScopeSpansBuilder();
         for (int row = 0; row < 3000; row++) {
             Span.Builder span =
                     spans.addSpansBuilder()
