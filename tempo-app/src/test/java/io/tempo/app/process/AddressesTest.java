@@ -28,11 +28,10 @@ final class AddressesTest {
                         .formatted(folder);
         try (TempoProcess tempo = TempoProcess.start(ConfigLoader.loadYaml("tempo.yaml", yaml))) {
             assertThat(tempo.addresses())
-                    .startsWith(
+                    .containsExactly(
                             "look at traces  http://127.0.0.1:" + tempo.httpPort(),
-                            "send spans to   localhost:" + tempo.otlpGrpcPort() + " (OTLP/gRPC)")
-                    .last()
-                    .asString()
+                            "send spans to   localhost:" + tempo.otlpGrpcPort() + " (OTLP/gRPC)");
+            assertThat(tempo.dataLocation().orElseThrow())
                     .contains(folder.resolve("traces").toString());
         }
     }
