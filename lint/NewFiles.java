@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +75,26 @@ final class NewFiles {
                     .filter(file -> file.endsWith(".java"))
                     .forEach(files::add);
         }
+        files.removeAll(movedFiles());
         return Optional.of(files);
+    }
+
+    /**
+     * The later paths of the files of {@link #BASE}. Moves are followed commit by commit, since a
+     * file that was also edited may no longer resemble its first version.
+     */
+    private static Set<String> movedFiles() throws Exception {
+        Set<String> old = new HashSet<>(git("ls-tree", "-r", "--name-only", BASE).orElseThrow());
+        String[] moves =
+                ("log --reverse --format= --name-status --diff-filter=R -M -l0 " + BASE + "..HEAD")
+                        .split(" ", -1);
+        for (String move : git(moves).orElseThrow()) {
+            String[] paths = move.split("\t", -1);
+            if (paths.length == 3 && old.remove(paths[1])) {
+                old.add(paths[2]);
+            }
+        }
+        return old;
     }
 
     /** The lines of a command's output; empty if it fails. */
