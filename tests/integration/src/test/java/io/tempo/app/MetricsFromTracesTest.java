@@ -169,7 +169,7 @@ class MetricsFromTracesTest {
     @Test
     void seriesThatAreWritten() {
         Eventually.passes("each edge has its requests", () -> assertEdges("written"));
-        assertTable("written");
+        Eventually.passes("the table has its rows", () -> assertTable("written"));
         assertThat(
                         query(
                                 "traces_service_graph_request_total{way='written'}",
@@ -219,8 +219,9 @@ class MetricsFromTracesTest {
                 () -> {
                     scraped.send("application/x-protobuf", orders().toByteArray());
                     assertEdges("scraped");
+                    // Its series may need another scrape to rise than those of the edges.
+                    assertTable("scraped");
                 });
-        assertTable("scraped");
     }
 
     /** The service graph of Grafana. */
