@@ -14,8 +14,6 @@ import io.tempo.core.storage.blocks.BlockStore;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.producer.Producer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import java.time.Clock;
 import java.time.Duration;
@@ -57,8 +55,6 @@ import java.util.function.Function;
  * last section with spans. Thread-safe.
  */
 public final class BlockBuilder implements AutoCloseable {
-
-    private static final Logger log = LoggerFactory.getLogger(BlockBuilder.class);
 
     private static final Duration FINISH = Duration.ofSeconds(60);
 

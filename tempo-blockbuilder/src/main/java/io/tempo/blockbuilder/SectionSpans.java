@@ -59,15 +59,6 @@ final class SectionSpans {
         return spans == 0;
     }
 
-    /** Heap bytes of the columns. */
-    long memoryBytes() {
-        long bytes = 0;
-        for (TenantSpans tenant : byTenant.values()) {
-            bytes += tenant.memoryBytes();
-        }
-        return bytes;
-    }
-
     /** Gives all tenants that have spans, by id; nothing is held here any more then. */
     List<TenantSpans> take() {
         List<TenantSpans> taken = new ArrayList<>(byTenant.values());

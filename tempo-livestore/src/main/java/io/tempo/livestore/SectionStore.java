@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 
@@ -147,11 +146,6 @@ public final class SectionStore implements AutoCloseable {
             return Optional.empty();
         }
         return Optional.of(view);
-    }
-
-    /** Tenants of which there is anything. */
-    public Set<TenantId> tenants() {
-        return tenants.ids();
     }
 
     // ---- letting go ----

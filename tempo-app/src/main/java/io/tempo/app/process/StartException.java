@@ -16,10 +16,6 @@ public final class StartException extends Exception {
             " -distributor.receivers.otlp.http.endpoint=HOST:PORT"
                     + " -distributor.receivers.otlp.grpc.endpoint=HOST:PORT";
 
-    StartException(String message) {
-        super(message);
-    }
-
     StartException(String message, Throwable cause) {
         super(message, cause);
     }

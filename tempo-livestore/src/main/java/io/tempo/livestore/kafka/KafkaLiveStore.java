@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.tempo.core.config.Config;
 import io.tempo.core.ingest.kafka.KafkaClients;
-import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.ingest.kafka.LiveStoreStatus;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.PartitionLag;
@@ -207,11 +206,6 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         return thread.problem()
                 .or(watch::forbidden)
                 .or(() -> catchUp.missing().map(m -> "the live-store is not ready: " + m));
-    }
-
-    /** Who this is, as queriers find it. */
-    public LiveStoreMember member() {
-        return settings.member();
     }
 
     /** What it reads and holds. */

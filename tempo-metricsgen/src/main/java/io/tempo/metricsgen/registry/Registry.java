@@ -260,11 +260,6 @@ public final class Registry implements AutoCloseable {
         }
     }
 
-    /** The current limits. */
-    public RegistryLimits limits() {
-        return limits;
-    }
-
     /** Whether a new label set may have series. */
     boolean admit(int[] pairs, int length, int series, int bytes) {
         wanted.add(LabelSets.longHash(pairs, 0, length));

@@ -32,7 +32,6 @@ public final class SeriesGroup {
     private int[] updated = new int[0];
 
     private int overflow = NONE;
-    private int generation;
 
     SeriesGroup(Registry registry, boolean labelsLimited) {
         this.registry = registry;
@@ -87,16 +86,6 @@ public final class SeriesGroup {
         }
         updated[set] = registry.nowSeconds();
         return set;
-    }
-
-    /** Marks a label set as updated, given its still valid number. */
-    public void touch(int set) {
-        updated[set] = registry.nowSeconds();
-    }
-
-    /** Changes whenever the label sets are renumbered. */
-    public int generation() {
-        return generation;
     }
 
     private int begin(int[] pairs, int length) {
@@ -282,7 +271,6 @@ public final class SeriesGroup {
         }
         updated = Arrays.copyOf(updated, capacity);
         sets.keep(kept, keptCount);
-        generation++;
         return true;
     }
 }

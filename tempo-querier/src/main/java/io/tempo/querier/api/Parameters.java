@@ -6,7 +6,6 @@ import io.tempo.core.model.GoDuration;
 
 import java.time.Duration;
 import java.util.Optional;
-import java.util.UUID;
 
 /**
  * The parameters of a request's URL, typed. A parameter that is there but empty is not there; of
@@ -94,19 +93,6 @@ record Parameters(QueryParams params) {
             return Optional.of(GoDuration.parse(text.get()));
         } catch (IllegalArgumentException e) {
             throw ApiException.badRequest("invalid " + name + ": " + printable(e.getMessage()));
-        }
-    }
-
-    Optional<UUID> uuid(String name) throws ApiException {
-        Optional<String> text = text(name);
-        if (text.isEmpty()) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(UUID.fromString(text.get()));
-        } catch (IllegalArgumentException e) {
-            throw ApiException.badRequest(
-                    "invalid value for " + name + ": expected a UUID, got " + quoted(text.get()));
         }
     }
 

@@ -1,7 +1,6 @@
 package io.tempo.core.columns;
 
 import io.tempo.core.model.SeededHash;
-import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
 
 import java.util.Arrays;
@@ -106,10 +105,6 @@ public final class SpanColumnsBuilder {
         return spanAttributes.owners;
     }
 
-    public int traceCount() {
-        return traceCount;
-    }
-
     /** The id of a text or of raw bytes. */
     public int string(byte[] bytes, int offset, int length) {
         return dictionary.intern(bytes, offset, length);
@@ -163,22 +158,6 @@ public final class SpanColumnsBuilder {
                 return addTrace(idHigh, idLow, slot);
             }
             if (traceIdLow[entry - 1] == idLow && traceIdHigh[entry - 1] == idHigh) {
-                return entry - 1;
-            }
-            slot = slot + 1 & mask;
-        }
-    }
-
-    /** The ordinal of a trace, or -1 if none of its spans was added. */
-    public int findTrace(TraceId id) {
-        int mask = traceTable.length - 1;
-        int slot = traceHash(id.high(), id.low()) & mask;
-        while (true) {
-            int entry = traceTable[slot];
-            if (entry == 0) {
-                return -1;
-            }
-            if (traceIdLow[entry - 1] == id.low() && traceIdHigh[entry - 1] == id.high()) {
                 return entry - 1;
             }
             slot = slot + 1 & mask;

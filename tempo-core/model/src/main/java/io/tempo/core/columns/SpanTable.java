@@ -67,11 +67,6 @@ public final class SpanTable implements TraceTable {
         this.layout = layout;
     }
 
-    /** The columns that the table shows. */
-    public SpanColumns columns() {
-        return c;
-    }
-
     /** How the table orders them. */
     public TraceLayout layout() {
         return layout;

@@ -184,10 +184,6 @@ public final class SpanBatch {
         return out.toByteArray();
     }
 
-    public int scopeCount() {
-        return scopeCount;
-    }
-
     /** Where the encoded InstrumentationScope begins. */
     public int scopeOffset(int scope) {
         return scopeOffset[scope];
@@ -196,11 +192,6 @@ public final class SpanBatch {
     /** Bytes of the encoded InstrumentationScope. */
     public int scopeLength(int scope) {
         return scopeLength[scope];
-    }
-
-    /** Resource that a scope belongs to. */
-    public int scopeResource(int scope) {
-        return scopeResource[scope];
     }
 
     /** Spans that were left out. */

@@ -146,11 +146,6 @@ public final class TraceCombiner {
         return size;
     }
 
-    /** Whether no part had a span. */
-    public boolean isEmpty() {
-        return parts == 0;
-    }
-
     /** The whole trace. Ends the use of this combiner. */
     public TracesData result() {
         if (hasSpanParts) {

@@ -2,10 +2,8 @@ package io.tempo.core.otlp;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 
-import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.AttributeColumns;
-import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.model.BigEndian;
@@ -78,24 +76,6 @@ public final class TraceEncoder {
             return TracesData.parseFrom(encoded);
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("an encoded trace is not readable", e);
-        }
-    }
-
-    /**
-     * An attribute's value as an object.
-     *
-     * @param type {@link io.tempo.core.model.ValueType}
-     * @param value what the type says
-     * @param strings what strings point into
-     * @param elements what arrays point into
-     */
-    public static AnyValue anyValue(byte type, long value, ByteStrings strings, long[] elements) {
-        ProtoWriter out = new ProtoWriter(64);
-        new AnyValueEncoder(strings, elements, out).write(type, value);
-        try {
-            return AnyValue.parseFrom(out.toByteArray());
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("an encoded attribute value is not readable", e);
         }
     }
 

@@ -79,11 +79,6 @@ public final class TraceGroups {
         return start[trace + 1] - start[trace];
     }
 
-    /** A span of a trace, as its number in the batch. */
-    public int span(int trace, int i) {
-        return spans[start[trace] + i];
-    }
-
     /**
      * Bytes of the encoded trace. At most a little more than the request has; but a large resource
      * that many traces share counts in each of them, so look at {@link #totalEncodedSize} before

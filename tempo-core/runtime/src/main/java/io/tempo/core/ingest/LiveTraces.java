@@ -37,10 +37,8 @@ public final class LiveTraces {
         public int traceTooLarge;
         public int liveTracesExceeded;
 
-        /** A span that was refused for each reason. */
+        /** A span that was refused because its trace is too large. */
         public int tooLargeExample;
-
-        public int exceededExample;
 
         /** The refused spans, by reason. */
         private final BitSet tooLarge = new BitSet();
@@ -201,9 +199,7 @@ public final class LiveTraces {
         for (int s = 0; s < n; s++) {
             int entry = entryOfSpan[s];
             if (entry < 0) {
-                if (admission.liveTracesExceeded++ == 0) {
-                    admission.exceededExample = s;
-                }
+                admission.liveTracesExceeded++;
                 admission.exceeded.set(s);
                 admission.refuse(s);
             } else if (maxBytes > 0 && bytes[entry] > maxBytes) {

@@ -1,7 +1,6 @@
 package io.tempo.core.block;
 
 import io.tempo.core.block.AttributeRoutes.Route;
-import io.tempo.core.block.BlockSchema.AttributeLeaf;
 import io.tempo.core.block.BlockSchema.AttributeLeaves;
 import io.tempo.core.columns.AttributeColumns;
 import io.tempo.core.columns.ByteStrings;
@@ -169,8 +168,6 @@ public final class RowGroupWriter {
                                 layout.groupResource,
                                 levels.firstResource));
         columnLeaves(
-                schema.resourceFixed,
-                schema.resourceDedicated,
                 resourceRoutes,
                 c.resourceAttributes,
                 resourceLists);
@@ -227,8 +224,7 @@ public final class RowGroupWriter {
         put(schema.spanDroppedAttributes, () -> spanNumbers(c.spanDroppedAttributes));
         put(schema.spanDroppedEvents, () -> spanNumbers(c.spanDroppedEvents));
         put(schema.spanDroppedLinks, () -> spanNumbers(c.spanDroppedLinks));
-        columnLeaves(
-                schema.spanFixed, schema.spanDedicated, spanRoutes, c.spanAttributes, spanLists);
+        columnLeaves(spanRoutes, c.spanAttributes, spanLists);
         spareLeaves("Spans.list.element.DedicatedAttributes.", spanLists);
         for (int i = 0; i < BlockSchema.BUCKET_SECONDS.length; i++) {
             Divisor step = new Divisor(BlockSchema.BUCKET_SECONDS[i] * 1_000_000_000L);
@@ -254,7 +250,7 @@ public final class RowGroupWriter {
         put(
                 schema.eventDroppedAttributes,
                 () -> gathered(levels.events, c.eventDroppedAttributes, levels.eventOrdinals, 0));
-        columnLeaves(List.of(), schema.eventDedicated, eventRoutes, c.eventAttributes, eventLists);
+        columnLeaves(eventRoutes, c.eventAttributes, eventLists);
     }
 
     private void linkLeaves() {
@@ -284,8 +280,6 @@ public final class RowGroupWriter {
     }
 
     private void columnLeaves(
-            List<AttributeLeaf> fixed,
-            List<AttributeLeaf> dedicated,
             AttributeRoutes routes,
             AttributeColumns a,
             AttributeLists lists) {

@@ -62,12 +62,6 @@ final class ByteSink extends OutputStream {
         size += 4;
     }
 
-    void putLong(long value) {
-        reserve(8);
-        LittleEndian.putLong(bytes, size, value);
-        size += 8;
-    }
-
     /** An unsigned number, seven bits a byte, the lowest first. */
     void putVarint(long value) {
         reserve(10);

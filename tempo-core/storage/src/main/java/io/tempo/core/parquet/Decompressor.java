@@ -20,14 +20,6 @@ final class Decompressor {
 
     private Decompressor() {}
 
-    /** Whether {@link #decompress} knows the codec. */
-    static boolean supports(CompressionCodec codec) {
-        return switch (codec) {
-            case UNCOMPRESSED, SNAPPY, GZIP, ZSTD, LZ4_RAW -> true;
-            case LZO, BROTLI, LZ4 -> false;
-        };
-    }
-
     /**
      * Decompresses into the first {@code size} bytes of {@code to}.
      *

@@ -13,7 +13,6 @@ public sealed interface Static
 
     Static TRUE = new BooleanValue(true);
     Static FALSE = new BooleanValue(false);
-    Static NIL = new Nil();
 
     /** Its type; never {@link StaticType#ATTRIBUTE}. */
     StaticType type();

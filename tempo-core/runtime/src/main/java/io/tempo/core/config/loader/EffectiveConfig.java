@@ -55,9 +55,4 @@ public final class EffectiveConfig {
     private static Section limits(Section of) {
         return of.section("overrides").section("defaults");
     }
-
-    /** For tests: the value at a path of keys joined by dots. */
-    Object at(String path) {
-        return values.at(path);
-    }
 }

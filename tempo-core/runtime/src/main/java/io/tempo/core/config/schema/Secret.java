@@ -7,9 +7,6 @@ package io.tempo.core.config.schema;
  */
 public record Secret(String value) {
 
-    /** Nothing set. */
-    public static final Secret NONE = new Secret("");
-
     static final String MASK = "<secret>";
 
     /** Whether something is set. */

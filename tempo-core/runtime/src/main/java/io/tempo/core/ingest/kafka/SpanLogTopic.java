@@ -70,12 +70,6 @@ public record SpanLogTopic(Uuid id, int partitions) {
      * As {@link #ensure(Admin, IngestConfig.Kafka)}, with a client of its own, which does not
      * outlive the call.
      */
-    public static SpanLogTopic ensure(IngestConfig.Kafka kafka)
-            throws ExecutionException, TimeoutException, InterruptedException {
-        return ensure(KafkaClients.REAL, kafka);
-    }
-
-    /** The same with other clients. */
     public static SpanLogTopic ensure(KafkaClients clients, IngestConfig.Kafka kafka)
             throws ExecutionException, TimeoutException, InterruptedException {
         try (AdminSession session = new AdminSession(clients, kafka)) {

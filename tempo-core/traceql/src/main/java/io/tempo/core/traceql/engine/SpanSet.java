@@ -68,13 +68,4 @@ public final class SpanSet {
     boolean isRange() {
         return spans == null;
     }
-
-    /** A new array with the spans. */
-    int[] toArray() {
-        int[] copy = new int[size];
-        for (int i = 0; i < size; i++) {
-            copy[i] = span(i);
-        }
-        return copy;
-    }
 }

@@ -19,16 +19,6 @@ public record Series(List<KeyValue> labels, double[] values, List<Exemplar> exem
     /** Heap bytes that a value takes as a sample of a message and then as JSON, about. */
     public static final long SAMPLE_BYTES = 64;
 
-    /** Whether no interval has a value. */
-    public boolean isEmpty() {
-        for (double value : values) {
-            if (!Double.isNaN(value)) {
-                return false;
-            }
-        }
-        return true;
-    }
-
     /** How many intervals have a value. */
     public int sampleCount() {
         int count = 0;

@@ -71,13 +71,6 @@ final class SparseRow {
         values[size++] = value;
     }
 
-    /** Sets the filled cells in the row that begins at {@code row[from]}. */
-    void copyTo(double[] row, int from) {
-        for (int i = 0; i < size; i++) {
-            row[from + cells[i]] = values[i];
-        }
-    }
-
     void write(CodedOutputStream out) throws IOException {
         boolean integers = true;
         for (int i = 0; i < size; i++) {
