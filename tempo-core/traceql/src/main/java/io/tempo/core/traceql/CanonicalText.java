@@ -1,5 +1,6 @@
 package io.tempo.core.traceql;
 
+import io.tempo.core.model.GoDuration;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.BinaryOperation;
 import io.tempo.core.traceql.FieldExpression.Exists;
@@ -424,7 +425,7 @@ final class CanonicalText {
                 }
             }
             case Static.BooleanValue(boolean v) -> out.append(v);
-            case Static.DurationValue(long nanos) -> out.append(GoFormat.durationText(nanos));
+            case Static.DurationValue(long nanos) -> out.append(GoDuration.format(nanos));
             case Static.StatusValue(Status v) -> out.append(v.word());
             case Static.KindValue(SpanKind v) -> out.append(v.word());
             case Static.Nil _ -> out.append("nil");

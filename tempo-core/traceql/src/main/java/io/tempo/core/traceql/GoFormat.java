@@ -2,10 +2,8 @@ package io.tempo.core.traceql;
 
 import java.math.BigDecimal;
 
-/** Numbers and durations in the textual form of Go's {@code strconv} and {@code time} packages. */
+/** Doubles in the textual form of Go's {@code strconv} and {@code fmt} packages. */
 public final class GoFormat {
-
-    private static final long SECOND = 1_000_000_000L;
 
     private GoFormat() {}
 
@@ -19,10 +17,13 @@ public final class GoFormat {
     }
 
     /**
-     * As {@link #floatText(double)} with another limit for the exponent form: it begins where the
-     * decimal exponent is {@code firstExponent} or more.
+     * As {@link #floatText(double)}, but in exponent form only from 1e21 on, like Go's {@code %v}.
      */
-    public static String floatText(double value, int firstExponent) {
+    public static String valueText(double value) {
+        return floatText(value, 21);
+    }
+
+    private static String floatText(double value, int firstExponent) {
         if (Double.isNaN(value)) {
             return "NaN";
         }
@@ -53,57 +54,5 @@ public final class GoFormat {
             out.append('0');
         }
         return out.append(magnitude).toString();
-    }
-
-    /**
-     * A duration as {@code 0s}, {@code 5ns}, {@code 1.5µs}, {@code 20ms}, {@code 1.5s}, {@code
-     * 1m30s}, {@code 25h0m0s}.
-     */
-    public static String durationText(long nanos) {
-        if (nanos == 0) {
-            return "0s";
-        }
-        StringBuilder out = new StringBuilder(24);
-        if (nanos < 0) {
-            out.append('-');
-        }
-        // The most negative number has no positive twin; read as unsigned it is right nevertheless.
-        long magnitude = nanos < 0 ? -nanos : nanos;
-        if (Long.compareUnsigned(magnitude, 1_000) < 0) {
-            return out.append(magnitude).append("ns").toString();
-        }
-        if (Long.compareUnsigned(magnitude, 1_000_000) < 0) {
-            fraction(out, magnitude, 1_000);
-            return out.append("µs").toString();
-        }
-        if (Long.compareUnsigned(magnitude, SECOND) < 0) {
-            fraction(out, magnitude, 1_000_000);
-            return out.append("ms").toString();
-        }
-        long seconds = Long.divideUnsigned(magnitude, SECOND);
-        long hours = seconds / 3600;
-        long minutes = seconds / 60 % 60;
-        if (hours > 0) {
-            out.append(hours).append('h');
-        }
-        if (hours > 0 || minutes > 0) {
-            out.append(minutes).append('m');
-        }
-        fraction(out, seconds % 60 * SECOND + Long.remainderUnsigned(magnitude, SECOND), SECOND);
-        return out.append('s').toString();
-    }
-
-    /** {@code value / unit} with as many decimals as needed. */
-    private static void fraction(StringBuilder out, long value, long unit) {
-        out.append(value / unit);
-        long rest = value % unit;
-        if (rest == 0) {
-            return;
-        }
-        out.append('.');
-        for (long digit = unit / 10; rest > 0; digit /= 10) {
-            out.append(rest / digit);
-            rest %= digit;
-        }
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.testing.WorkedFixture;
+import io.tempo.core.traceql.GoFormat;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
 
@@ -148,6 +149,6 @@ class TagsTest {
         "100000000000000000000, 100000000000000000000.0"
     })
     void writesFloatsAsGoDoes(double value, String text) {
-        assertThat(GoFloat.format(value)).isEqualTo(text);
+        assertThat(GoFormat.valueText(value)).isEqualTo(text);
     }
 }

@@ -2,6 +2,8 @@ package io.tempo.core.traceql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.model.GoDuration;
+
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -43,6 +45,6 @@ class GoFormatTest {
         "-9223372036854775808, -2562047h47m16.854775808s",
     })
     void writesDurations(long nanos, String text) {
-        assertThat(GoFormat.durationText(nanos)).isEqualTo(text);
+        assertThat(GoDuration.format(nanos)).isEqualTo(text);
     }
 }
