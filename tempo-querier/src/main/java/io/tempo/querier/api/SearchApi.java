@@ -19,7 +19,6 @@ import io.tempo.querier.frontend.QueryContext;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.QueryWork;
 import io.tempo.querier.frontend.SearchAnswer;
-import io.tempo.querier.frontend.SearchPage;
 import io.tempo.querier.job.SearchTask;
 
 import java.time.Clock;
@@ -137,11 +136,11 @@ final class SearchApi {
                         search.query().orElseGet(() -> search.tags().toString()),
                         timeout(),
                         explanation);
-        return frontend.search(
-                query,
-                task,
-                search.page().map(PageToken::page).orElse(SearchPage.FIRST),
-                soFar -> partial.changed(() -> message(soFar.get(), search, limit)));
+        PartialAnswers<SearchAnswer> messages =
+                soFar -> partial.changed(() -> message(soFar.get(), search, limit));
+        return search.page().isPresent()
+                ? frontend.search(query, task, search.page().get().page(), messages)
+                : frontend.search(query, task, messages);
     }
 
     private Duration timeout() {

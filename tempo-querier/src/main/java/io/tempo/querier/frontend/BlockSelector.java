@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Finds and opens the index files of a query's blocks, and lets them exclude what cannot match.
@@ -37,7 +38,13 @@ final class BlockSelector {
 
     /** The stored blocks in the window of a task, without what indexes exclude. */
     BlockSelection select(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
-        BlockSelection selection = open(session, task);
+        return select(session, task, _ -> true);
+    }
+
+    /** Likewise, of some blocks only. */
+    BlockSelection select(QuerySession session, Task.OfTables<?> task, Predicate<BlockMeta> wanted)
+            throws InterruptedException {
+        BlockSelection selection = open(session, task, wanted);
         Condition condition = task.condition();
         selection.exclude(condition);
         if (task instanceof SearchTask && !condition.equals(Condition.ALWAYS)) {
@@ -48,10 +55,17 @@ final class BlockSelector {
 
     /** The stored blocks in the window of a task, with their index files; nothing is excluded. */
     BlockSelection open(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
+        return open(session, task, _ -> true);
+    }
+
+    private BlockSelection open(
+            QuerySession session, Task.OfTables<?> task, Predicate<BlockMeta> wanted)
+            throws InterruptedException {
         List<BlockMeta> blocks =
                 session.sources().stream()
                         .flatMap(sources -> sources.blocks().stream())
                         .filter(meta -> meta.overlaps(task.startNanos(), task.endNanos()))
+                        .filter(wanted)
                         .toList();
         Overlap overlap = task instanceof SeriesTask ? Overlap.SPAN_STARTS : Overlap.TRACES;
         Window window = new Window(task.startNanos(), task.endNanos(), overlap);

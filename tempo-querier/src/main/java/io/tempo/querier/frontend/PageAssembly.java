@@ -3,6 +3,7 @@ package io.tempo.querier.frontend;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TracePosition;
 import io.tempo.querier.job.SearchTask;
 
 import java.util.HashSet;
@@ -37,19 +38,23 @@ record PageAssembly(List<TraceMatch> traces, Optional<SearchPage> next) {
                         .map(TopTraces.Kept::merged)
                         .filter(trace -> !page.hasShown(trace.traceId()))
                         .toList();
-        // Later pages use no reserve, so that each of them moves the position on.
-        int taken =
-                Math.min(fresh.size(), page.equals(SearchPage.FIRST) ? task.candidates() : limit);
+        // With the reserve, a page has traces out of turn, which the next one must be able to list.
+        boolean usesReserve = page.equals(SearchPage.FIRST) && limit <= SearchPage.MAX_SHOWN;
+        int taken = Math.min(fresh.size(), usesReserve ? task.candidates() : limit);
         List<TraceMatch> matching = whole.all(fresh.subList(0, taken));
-        List<TraceMatch> traces =
-                List.copyOf(matching.subList(0, Math.min(limit, matching.size())));
+        List<TraceMatch> traces = matching.stream().limit(limit).toList();
         Set<TraceId> left = new HashSet<>();
         Stream.concat(matching.stream().skip(limit), fresh.stream().skip(taken))
                 .forEach(trace -> left.add(trace.traceId()));
+        List<TracePosition> done =
+                found.stream()
+                        .map(trace -> TracePosition.of(trace.best()))
+                        .takeWhile(part -> !left.contains(part.traceId()))
+                        .toList();
         return new PageAssembly(
                 traces,
                 isFull || !left.isEmpty()
-                        ? Optional.of(page.next(task.order(), found, left, traces, whole.split()))
+                        ? Optional.of(page.next(task.order(), done, traces))
                         : Optional.empty());
     }
 }

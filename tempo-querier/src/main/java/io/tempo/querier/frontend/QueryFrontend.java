@@ -1,5 +1,6 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.search.TagNames;
@@ -26,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.Predicate;
@@ -94,25 +96,26 @@ public final class QueryFrontend {
     /** The traces that match, in the order of the search. */
     public SearchAnswer search(QueryContext query, SearchTask task, PartialAnswers<SearchAnswer> partial)
             throws InterruptedException {
-        return search(query, task, SearchPage.FIRST, partial);
+        return answer(query, session -> search(session, task, Optional.empty(), partial));
     }
 
-    /** Likewise, from where an earlier answer of the same search has ended. */
+    /** Likewise, one page of them, and where the next one begins. */
     public SearchAnswer search(
             QueryContext query,
             SearchTask task,
             SearchPage page,
             PartialAnswers<SearchAnswer> partial)
             throws InterruptedException {
-        return answer(query, session -> search(session, task, page, partial));
+        return answer(query, session -> search(session, task, Optional.of(page), partial));
     }
 
     private SearchAnswer search(
             QuerySession session,
             SearchTask asked,
-            SearchPage page,
+            Optional<SearchPage> paged,
             PartialAnswers<SearchAnswer> partial)
             throws InterruptedException {
+        SearchPage page = paged.orElse(SearchPage.FIRST);
         SearchTask task = asked.after(page.after(), page.shown().size());
         TopTraces top = new TopTraces(task.order(), task.candidates(), () -> 0, Long.MAX_VALUE);
         SeenMoment seen = new SeenMoment(session.sources());
@@ -146,15 +149,46 @@ public final class QueryFrontend {
                                                 session.work(),
                                                 0,
                                                 Optional.empty())));
-        PageAssembly assembled =
-                PageAssembly.of(
+        EarlierPages.Search again = (some, blocks, found) -> search(session, some, blocks, found);
+        WholeTraces whole =
+                new WholeTraces(
+                        session,
+                        traces,
                         asked,
-                        page,
-                        top.kept(),
-                        top.size() == task.candidates(),
-                        new WholeTraces(session, traces, asked));
+                        page.after().map(end -> new EarlierPages(asked, end, again)));
+        PageAssembly assembled =
+                paged.isEmpty()
+                        ? new PageAssembly(whole.of(top.results()), Optional.empty())
+                        : PageAssembly.of(
+                                asked, page, top.kept(), top.size() == task.candidates(), whole);
         return new SearchAnswer(
                 assembled.traces(), session.work(), seen.orElse(task.since()), assembled.next());
+    }
+
+    /** See {@link EarlierPages.Search}. */
+    private void search(
+            QuerySession session, SearchTask task, Set<BlockMeta> blocks, TopTraces found)
+            throws InterruptedException {
+        BlockSelection selection = selector.select(session, task, blocks::contains);
+        List<PlannedJob> jobs =
+                JobPlanner.plan(
+                        session.sources(),
+                        task,
+                        meta -> blocks.contains(meta) && selection.isScanned(meta),
+                        cache::blocksOfResult,
+                        config.search().targetBytesPerJob(),
+                        queue.scanSlots());
+        session.run(
+                new QueryRun.Plan(
+                        jobs.stream().flatMap(job -> selection.cut(job).stream()).toList(),
+                        job -> found.mayGainFrom(job.endNanos()),
+                        (_, result) -> task.answerOf(result).traces().forEach(found::add),
+                        false,
+                        found::thresholdNanos,
+                        config.search().concurrentJobs(),
+                        attempts()),
+                queue,
+                _ -> {});
     }
 
     /** The jobs on the newest data, which often have enough traces. */
@@ -222,7 +256,7 @@ public final class QueryFrontend {
                                 .draw(
                                         plan(session, task, 1),
                                         maxDataShare,
-                                        new WholeTraces(session, traces, task)));
+                                        new WholeTraces(session, traces, task, Optional.empty())));
     }
 
     /** The series of a metrics query. */

@@ -1,24 +1,25 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.model.TraceId;
-import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Where a page of a search's results begins.
  *
- * <p>A position is not enough. A trace in several blocks is found by its best part, so one that a
- * page has shown may have other parts after the page's end; after a compaction all of it may be
- * there. Such traces are carried along until the pages have passed them.
+ * <p>A trace belongs to the page that has its first matching part; {@link EarlierPages} recognizes
+ * its other parts. While the blocks stay the same, a position is therefore enough. A merge joins
+ * parts, which gives the trace an earlier start and a longer duration, and nothing in the merged
+ * block says where it stood before. The page therefore also lists traces that a merge could move
+ * across the position.
  *
  * @param after the pages before had all traces with a matching part up to here
  * @param shown traces of the pages before that may be found again
@@ -28,14 +29,17 @@ public record SearchPage(Optional<TracePosition> after, List<Shown> shown) {
     /** The beginning. */
     public static final SearchPage FIRST = new SearchPage(Optional.empty(), List.of());
 
-    /** So many keep a token under 3 kB, which fits a URL. */
-    public static final int MAX_SHOWN = 120;
+    /** So many without a rank keep a token under 3 kB, which fits a URL. */
+    public static final int MAX_SHOWN = 240;
+
+    /** A rank doubles the size of an entry. */
+    private static final int MAX_RANKED = MAX_SHOWN / 2;
 
     /**
      * A trace that must not be shown again.
      *
      * @param hash of its id
-     * @param lowestRank none of its parts ranks lower; unsigned
+     * @param lowestRank no merge makes it rank lower; unsigned
      */
     public record Shown(long hash, long lowestRank) {}
 
@@ -47,7 +51,7 @@ public record SearchPage(Optional<TracePosition> after, List<Shown> shown) {
         return id.high() * 0x9E3779B97F4A7C15L + id.low();
     }
 
-    /** Whether a page before had the trace. */
+    /** Whether the list has a trace. */
     boolean hasShown(TraceId id) {
         long hash = hash(id);
         return shown.stream().anyMatch(trace -> trace.hash == hash);
@@ -56,39 +60,49 @@ public record SearchPage(Optional<TracePosition> after, List<Shown> shown) {
     /**
      * The page that follows this one.
      *
-     * @param found all that the search for this page has kept; not empty
-     * @param left those of them that match, but had no room
+     * @param done the parts that this page has found, in order, up to the first of a trace that had
+     *     no room
      * @param traces the answer of this page
-     * @param split those of them that are in several places
      */
-    SearchPage next(
-            TraceOrder order,
-            List<TopTraces.Kept> found,
-            Set<TraceId> left,
-            List<TraceMatch> traces,
-            Set<TraceId> split) {
-        Optional<TracePosition> end =
-                found.stream()
-                        .takeWhile(trace -> !left.contains(trace.best().traceId()))
-                        .map(trace -> TracePosition.of(trace.best()))
-                        .reduce((_, later) -> later)
-                        .or(() -> after);
-        long endRank = end.map(order::rank).orElse(-1L);
-        List<Shown> carried =
-                shown.stream()
-                        .filter(trace -> Long.compareUnsigned(trace.lowestRank, endRank) <= 0)
-                        .collect(Collectors.toCollection(ArrayList::new));
+    SearchPage next(TraceOrder order, List<TracePosition> done, List<TraceMatch> traces) {
+        return switch (order) {
+            case LONGEST -> lagging(done, traces);
+            case NEWEST, RANDOM -> following(order, done.getLast(), traces);
+        };
+    }
+
+    /** Merges move traces up: the position lags as far as the list allows, to find them there. */
+    private SearchPage lagging(List<TracePosition> done, List<TraceMatch> traces) {
+        Set<Long> hashes = new LinkedHashSet<>();
+        shown.forEach(trace -> hashes.add(trace.hash));
+        done.forEach(part -> hashes.add(hash(part.traceId())));
+        traces.forEach(trace -> hashes.add(hash(trace.traceId())));
+        Optional<TracePosition> end = after;
+        for (int i = 0; i < done.size() && hashes.size() > MAX_SHOWN; i++) {
+            end = Optional.of(done.get(i));
+            hashes.remove(hash(done.get(i).traceId()));
+        }
+        return new SearchPage(end, hashes.stream().map(hash -> new Shown(hash, 0)).toList());
+    }
+
+    /** Merges move traces down: those that may end up after the position are listed. */
+    private SearchPage following(TraceOrder order, TracePosition end, List<TraceMatch> traces) {
+        List<Shown> carried = new ArrayList<>();
         for (TraceMatch trace : traces) {
-            TracePosition whole = TracePosition.of(trace);
-            if (order == TraceOrder.LONGEST && split.contains(trace.traceId())) {
-                // A part starts no earlier than its trace, but may be of any shorter duration.
-                carried.add(new Shown(hash(trace.traceId()), 0));
-            } else if (end.isEmpty() || order.isAfter(whole, end.get())) {
-                carried.add(new Shown(hash(trace.traceId()), order.rank(whole)));
+            // A missing root may be in any older block, and looking for it takes many reads.
+            TracePosition lowest =
+                    trace.rootName().isEmpty()
+                            ? new TracePosition(trace.traceId(), 0, 0)
+                            : TracePosition.of(trace);
+            if (order.isAfter(lowest, end)) {
+                carried.add(new Shown(hash(trace.traceId()), order.rank(lowest)));
             }
         }
+        shown.stream()
+                .filter(trace -> Long.compareUnsigned(trace.lowestRank, order.rank(end)) <= 0)
+                .forEach(carried::add);
         // If they are too many, those stay that the next pages will meet first.
         carried.sort(Comparator.comparing(Shown::lowestRank, Long::compareUnsigned).reversed());
-        return new SearchPage(end, carried.subList(0, Math.min(carried.size(), MAX_SHOWN)));
+        return new SearchPage(Optional.of(end), carried.stream().limit(MAX_RANKED).toList());
     }
 }

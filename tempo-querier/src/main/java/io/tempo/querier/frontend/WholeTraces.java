@@ -14,10 +14,10 @@ import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TableVisitor;
 
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -46,9 +46,15 @@ final class WholeTraces {
     private final QuerySession session;
     private final TraceLookup lookup;
     private final SearchTask task;
-    private final Set<TraceId> joined = new HashSet<>();
+    private final Optional<EarlierPages> earlier;
 
-    WholeTraces(QuerySession session, TraceLookup lookup, SearchTask task) {
+    /** With {@code earlier}, the traces that these pages had are left out. */
+    WholeTraces(
+            QuerySession session,
+            TraceLookup lookup,
+            SearchTask task,
+            Optional<EarlierPages> earlier) {
+        this.earlier = earlier;
         this.session = session;
         this.lookup = lookup;
         this.task = task;
@@ -57,11 +63,6 @@ final class WholeTraces {
     /** The matches that come first in the search's order, those of split traces made anew. */
     List<TraceMatch> of(List<TraceMatch> found) throws InterruptedException {
         return all(found).stream().limit(task.limits().traces()).toList();
-    }
-
-    /** The traces that were found to be split so far. */
-    Set<TraceId> split() {
-        return joined;
     }
 
     /** As {@link #of}, without the search's limit. */
@@ -74,12 +75,12 @@ final class WholeTraces {
             List<TraceMatch> some = batch(matches.subList(from, matches.size()));
             from += some.size();
             Map<TraceId, List<TraceShard>> split = split(some);
+            Set<TraceId> repeated = earlier.isPresent() ? earlier.get().had(split) : Set.of();
             for (TraceMatch match : some) {
                 List<TraceShard> shards = split.get(match.traceId());
                 if (shards == null) {
                     traces.add(match);
-                } else {
-                    joined.add(match.traceId());
+                } else if (!repeated.contains(match.traceId())) {
                     traces.addAll(whole(match, shards, matchBytes));
                 }
             }
@@ -137,13 +138,17 @@ final class WholeTraces {
         for (Sources sources : session.sources()) {
             List<BlockMeta> blocks =
                     sources.blocks().stream()
-                            .filter(meta -> meta.overlaps(earliest, latest))
+                            .filter(meta -> meta.overlaps(earliest, latest) || isCovered(meta))
                             .toList();
             near.add(
                     new TraceLookup.Places(
                             sources, sources.recent(), sources.partitions(), blocks));
         }
         return near;
+    }
+
+    private boolean isCovered(BlockMeta block) {
+        return earlier.isPresent() && earlier.get().mayCover(block);
     }
 
     /**

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -43,6 +44,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     private final long since;
     private final Predicate<TraceId> wanted;
     private final Optional<TracePosition> after;
+    private final Set<TraceId> ids;
 
     /** What traces have to be like. */
     public sealed interface Question {
@@ -77,7 +79,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      * @throws io.tempo.core.traceql.TraceQlException if the query is none that finds spans
      */
     public SearchTask(Question question, Limits limits) {
-        this(question, limits, 0, id -> true, Optional.empty());
+        this(question, limits, 0, id -> true, Optional.empty(), Set.of());
     }
 
     private SearchTask(
@@ -85,7 +87,9 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
             Limits limits,
             long since,
             Predicate<TraceId> wanted,
-            Optional<TracePosition> after) {
+            Optional<TracePosition> after,
+            Set<TraceId> ids) {
+        this.ids = ids;
         this.after = after;
         this.since = since;
         this.wanted = wanted;
@@ -119,12 +123,28 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      * @param moment 0 for all traces
      */
     public SearchTask since(long moment) {
-        return new SearchTask(question, limits, moment, wanted, after);
+        return new SearchTask(question, limits, moment, wanted, after, ids);
     }
 
     /** The same search among some traces only. */
     public SearchTask among(Predicate<TraceId> traces) {
-        return new SearchTask(question, limits, since, traces, after);
+        return new SearchTask(question, limits, since, traces, after, ids);
+    }
+
+    /**
+     * A search that finds all of some traces that match, with one span of each span set. Unlike
+     * {@link #among}, this can be sent to another process.
+     *
+     * @param traces not empty
+     */
+    public SearchTask only(Set<TraceId> traces) {
+        Limits all = new Limits(limits.startNanos, limits.endNanos, traces.size(), 1, limits.maxBytes);
+        return new SearchTask(question, all, 0, traces::contains, after, Set.copyOf(traces));
+    }
+
+    /** See {@link #only}; empty for any trace. */
+    public Set<TraceId> ids() {
+        return ids;
     }
 
     /**
@@ -144,7 +164,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                         Math.clamp((long) limits.traces + more, 1, Integer.MAX_VALUE),
                         limits.spansPerSpanSet,
                         limits.maxBytes);
-        return new SearchTask(question, wider, since, wanted, position);
+        return new SearchTask(question, wider, since, wanted, position, ids);
     }
 
     /** See {@link #after(Optional, int)}; empty for the first page. */
@@ -191,7 +211,11 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
     @Override
     public Condition condition() {
-        return condition.get();
+        if (ids.isEmpty()) {
+            return condition.get();
+        }
+        List<Condition> traces = ids.stream().<Condition>map(Condition.HasTrace::new).toList();
+        return Conditions.allOf(List.of(condition.get(), Conditions.anyOf(traces)));
     }
 
     @Override
@@ -211,7 +235,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
     @Override
     public Object key() {
-        return List.of("search", question, limits.traces(), limits.spansPerSpanSet(), after);
+        return List.of("search", question, limits.traces(), limits.spansPerSpanSet(), after, ids);
     }
 
     @Override

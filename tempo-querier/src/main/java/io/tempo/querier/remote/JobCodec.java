@@ -122,6 +122,7 @@ final class JobCodec {
                         .setMaxBytes(task.limits().maxBytes())
                         .setSince(task.since());
         task.after().map(Positions::encode).ifPresent(search::setAfter);
+        task.ids().forEach(id -> search.addIds(bytes(id)));
         switch (task.question()) {
             case SearchTask.Question.TraceQlQuery query -> search.setQuery(query.text());
             case SearchTask.Question.Tags tags ->
@@ -233,7 +234,7 @@ final class JobCodec {
     }
 
     private static SearchTask search(SearchMessage message) {
-        return new SearchTask(
+        SearchTask task = new SearchTask(
                 message.getQuery().isEmpty()
                         ? new SearchTask.Question.Tags(
                                 message.getTagsMap(), message.getMinNanos(), message.getMaxNanos())
@@ -250,6 +251,8 @@ final class JobCodec {
                                 ? Optional.of(Positions.decode(message.getAfter()))
                                 : Optional.empty(),
                         0);
+        List<TraceId> ids = message.getIdsList().stream().map(JobCodec::id).toList();
+        return ids.isEmpty() ? task : task.only(Set.copyOf(ids));
     }
 
     private static SeriesTask series(SeriesMessage message) {

@@ -25,7 +25,7 @@ final class PageTokenTest {
     private static final SearchPage LARGEST =
             new SearchPage(
                     Optional.of(new TracePosition(new TraceId(-1, 7), -2, 3)),
-                    Collections.nCopies(SearchPage.MAX_SHOWN, new SearchPage.Shown(-5, 1L << 61)));
+                    Collections.nCopies(SearchPage.MAX_SHOWN, new SearchPage.Shown(-5, 0)));
 
     private static SearchParameters parse(String query, Instant now, Duration longest)
             throws ApiException {

@@ -2,13 +2,14 @@ package io.tempo.querier.frontend;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.core.model.TenantId;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockVersion;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.TestSpans;
-import io.tempo.querier.Querier;
+import io.tempo.querier.job.SearchTask;
 
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,97 +17,136 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.UUID;
-import java.util.stream.IntStream;
+import java.util.Set;
 
-/** Pages over traces that are split among blocks, and often start at the same time. */
+/**
+ * Pages over untidy traces: parts are seconds or days apart, stored twice, outside the time range,
+ * or do not match, and many start at the same time.
+ */
 @Timeout(120)
 final class SearchPagesTest {
 
     private static final long SECOND = 1_000_000_000L;
-    private static final int TRACES = 60;
-    private static final int BLOCKS = 6;
+    private static final long DAY = 86_400 * SECOND;
+    private static final long START = Golden.START_SECONDS * SECOND;
+    private static final int DAYS = 4;
+    private static final int BLOCKS_PER_DAY = 2;
 
-    private record Span(int trace, int block, long startNanos, long durationNanos, String name) {}
-
-    private final List<Span> spans = new ArrayList<>();
+    private final IndexKit kit = new IndexKit();
+    private final Set<TraceId> matching = new HashSet<>();
 
     @ParameterizedTest
     @CsvSource({
-        "newest, 1, false",
-        "newest, 7, false",
-        "newest, 7, true",
-        "newest, 60, false",
-        "duration, 1, false",
-        "duration, 7, false",
-        "random, 7, true"
+        "newest, 40, 1",
+        "newest, 600, 50",
+        "duration, 40, 1",
+        "duration, 600, 50",
+        "duration, 600, 300",
+        "random, 40, 1",
+        "random, 600, 50"
     })
-    void everyTraceIsOnExactlyOnePage(String order, int limit, boolean compacts) throws Exception {
+    void everyTraceIsOnOnePage(String order, int traces, int limit) throws Exception {
+        store(traces, new Random(Seeds.ofRun() + limit));
+        try (IndexKit.Server server = kit.server()) {
+            assertThat(allOf(page -> ask(server, order, limit, page))).hasSameSizeAs(matching);
+        }
+    }
+
+    /** With no more split traces than a token remembers. */
+    @ParameterizedTest
+    @CsvSource({"newest, 150, 10", "duration, 240, 20", "random, 150, 10"})
+    void alsoWhileBlocksAreMerged(String order, int traces, int limit) throws Exception {
         Random random = new Random(Seeds.ofRun() + limit);
-        FrontendKit kit =
-                new FrontendKit(limit == 1 ? FrontendKit.SMALL_JOBS : "query_frontend: {}");
-        kit.results.resize(1 << 24);
-        for (int trace = 1; trace <= TRACES; trace++) {
-            for (int part = random.nextInt(3); part >= 0; part--) {
-                long start = (Golden.START_SECONDS + 10L * random.nextInt(30)) * SECOND;
-                String name = part == 0 || random.nextBoolean() ? "wanted" : "other";
-                spans.add(
-                        new Span(
-                                trace,
-                                random.nextInt(BLOCKS),
-                                start,
-                                random.nextInt(20) * SECOND,
-                                name));
-            }
-        }
-        for (int block = 0; block < BLOCKS; block++) {
-            store(kit, new UUID(4, block), block, block + 1);
-        }
-        String query = "{ name = \"wanted\" } with (order=\"" + order + "\")";
+        store(traces, random);
+        allOf(
+                page -> {
+                    try (IndexKit.Server server = kit.server()) {
+                        SearchAnswer answer = ask(server, order, limit, page);
+                        if (kit.live.size() > 1 && random.nextBoolean()) {
+                            Collections.shuffle(kit.live, random);
+                            kit.merge(List.copyOf(kit.live.subList(0, 2)), null);
+                        }
+                        return answer;
+                    }
+                });
+    }
+
+    private interface Pages {
+        SearchAnswer get(SearchPage page) throws Exception;
+    }
+
+    /** The traces of all pages, checked for repeated and missing ones. */
+    private List<TraceId> allOf(Pages pages) throws Exception {
         List<TraceId> found = new ArrayList<>();
-        try (var _ = new LocalWorkers(kit.queue, new Querier(kit.store), 2)) {
-            Optional<SearchPage> page = Optional.of(SearchPage.FIRST);
-            for (int number = 1; page.isPresent(); number++) {
-                assertThat(number).isLessThanOrEqualTo(TRACES / limit + 3);
-                SearchAnswer answer =
-                        kit.frontend.search(
-                                FrontendKit.query(),
-                                FrontendKit.search(query, limit),
-                                page.get(),
-                                PartialAnswers.unwanted());
-                assertThat(answer.traces()).hasSizeLessThanOrEqualTo(limit);
-                answer.traces().stream().map(TraceMatch::traceId).forEach(found::add);
-                page = answer.next();
-                if (compacts && number == 2) {
-                    compact(kit);
+        Set<SearchPage> asked = new HashSet<>();
+        Optional<SearchPage> page = Optional.of(SearchPage.FIRST);
+        while (page.isPresent()) {
+            assertThat(asked.add(page.get())).as("each page moves on").isTrue();
+            assertThat(page.get().shown()).hasSizeLessThanOrEqualTo(SearchPage.MAX_SHOWN);
+            SearchAnswer answer = pages.get(page.get());
+            answer.traces().stream().map(TraceMatch::traceId).forEach(found::add);
+            page = answer.next();
+        }
+        assertThat(found).doesNotHaveDuplicates();
+        // A merge can make a trace match whose matching part was outside the range.
+        assertThat(found).containsAll(matching);
+        return found;
+    }
+
+    private static SearchAnswer ask(
+            IndexKit.Server server, String order, int limit, SearchPage page)
+            throws InterruptedException {
+        SearchTask task =
+                new SearchTask(
+                        new SearchTask.Question.TraceQlQuery(
+                                "{ name = \"wanted\" } with (order=\"" + order + "\")"),
+                        new SearchTask.Limits(START + DAY, START + DAYS * DAY, limit, 3, 1L << 40));
+        SearchAnswer answer =
+                server.frontend.search(FrontendKit.query(), task, page, PartialAnswers.unwanted());
+        assertThat(answer.traces()).hasSizeLessThanOrEqualTo(limit);
+        return answer;
+    }
+
+    /** Each trace begins with its root. The first day is outside the range of the search. */
+    private void store(int traces, Random random) throws IOException {
+        List<TestSpans> blocks = new ArrayList<>();
+        while (blocks.size() < DAYS * BLOCKS_PER_DAY) {
+            blocks.add(new TestSpans());
+        }
+        for (int trace = 1; trace <= traces; trace++) {
+            int day = random.nextInt(DAYS);
+            long offset = 10 * SECOND * random.nextInt(30);
+            for (int span = 1, spans = 1 + random.nextInt(4); span <= spans; span++) {
+                boolean isWanted = random.nextInt(3) > 0;
+                long duration = random.nextInt(20) * SECOND;
+                for (int copies = random.nextInt(8) == 0 ? 2 : 1; copies > 0; copies--) {
+                    blocks.get(day * BLOCKS_PER_DAY + random.nextInt(BLOCKS_PER_DAY))
+                            .begin(trace, span, span == 1 ? 0 : 1)
+                            .name(isWanted ? "wanted" : "other")
+                            .time(START + day * DAY + offset, duration)
+                            .end();
                 }
+                if (isWanted && day > 0) {
+                    matching.add(new TraceId(0, trace));
+                }
+                day = random.nextBoolean() ? day : random.nextInt(day, DAYS);
+                offset += 10 * SECOND * random.nextInt(30);
             }
         }
-        assertThat(found)
-                .containsExactlyInAnyOrderElementsOf(
-                        IntStream.rangeClosed(1, TRACES).mapToObj(t -> new TraceId(0, t)).toList());
-    }
-
-    private void compact(FrontendKit kit) throws IOException {
-        store(kit, new UUID(5, 0), 0, BLOCKS);
-        List<UUID> inputs = IntStream.range(0, BLOCKS).mapToObj(b -> new UUID(4, b)).toList();
-        kit.blocks.update(TenantId.SINGLE_TENANT, List.of(), inputs, List.of(), List.of());
-    }
-
-    private void store(FrontendKit kit, UUID id, int fromBlock, int toBlock) throws IOException {
-        TestSpans columns = new TestSpans();
-        for (int i = 0; i < spans.size(); i++) {
-            Span span = spans.get(i);
-            if (span.block >= fromBlock && span.block < toBlock) {
-                columns.begin(span.trace, i + 1, 0)
-                        .name(span.name)
-                        .time(span.startNanos, span.durationNanos)
-                        .end();
+        for (TestSpans block : blocks) {
+            BlockMeta meta =
+                    kit.write(
+                            block.columns(),
+                            kit.spec(BlockVersion.VPARQUET5).withRowGroupBytes(20_000));
+            if (random.nextInt(4) > 0) {
+                kit.index(meta, IndexKit.MEMORY_BYTES);
             }
         }
-        kit.store(id, columns.columns());
+        kit.publish();
     }
 }
