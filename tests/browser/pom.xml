@@ -17,6 +17,8 @@
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-app</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-cloud</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><version>${version.selenium}</version><scope>test</scope></dependency>
     <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-support</artifactId><version>${version.selenium}</version><scope>test</scope></dependency>
     <!-- Only for its script. -->

@@ -150,7 +150,8 @@ async function typedResponse(
   signal?: AbortSignal,
 ): Promise<Response> {
   const response = await ask(apiAddress(path, parameters), {
-    headers: { Accept: `application/${type}, application/problem+json` },
+    // A request that can be aborted may outlast the server's time limit, as a stream does.
+    headers: { Accept: `application/${type}, application/problem+json`, ...(signal && { Prefer: 'wait=86400' }) },
     signal,
   });
   if (!response.headers.get('content-type')?.includes(type)) {

@@ -1,5 +1,6 @@
 import { reportPartial } from '../state/partial';
 import type { Range } from '../state/range';
+import type { Progress } from '../state/work';
 import { askJson } from './client';
 import { cannotStream, stream } from './stream';
 import { literalOf, textOf, type Attribute } from './values';
@@ -27,12 +28,6 @@ export interface MetricsAnswer {
   metrics?: Progress;
 }
 
-/** How far a query is. */
-export interface Progress {
-  completedJobs?: number;
-  totalJobs?: number;
-}
-
 /** The unit of the values of a metrics query. */
 export type Unit = 'seconds' | 'nanoseconds' | 'per second' | 'count' | 'share';
 
@@ -41,31 +36,39 @@ const MOST_STEPS = 90;
 /** A query over more than this may take long enough to show its progress. */
 const LONG_SECONDS = 6 * 3600;
 
-async function askMetrics(
-  route: 'query' | 'query_range',
-  parameters: Record<string, string | number>,
-  signal?: AbortSignal,
-): Promise<MetricsAnswer> {
-  const answer = await askJson<MetricsAnswer>(`api/metrics/${route}`, parameters, signal);
+interface MetricsRequest {
+  q: string;
+  start: number;
+  end: number;
+  /** Without it, each series has one value. */
+  step?: number;
+}
+
+function askMetrics(parameters: MetricsRequest, signal?: AbortSignal): Promise<MetricsAnswer> {
+  return signal && parameters.end - parameters.start > LONG_SECONDS
+    ? streamMetrics(parameters, signal)
+    : fetchMetrics(parameters, signal);
+}
+
+async function fetchMetrics(parameters: MetricsRequest, signal?: AbortSignal): Promise<MetricsAnswer> {
+  const route = parameters.step ? 'query_range' : 'query';
+  const answer = await askJson<MetricsAnswer>(`api/metrics/${route}`, { ...parameters }, signal);
   if (answer.message) {
     reportPartial(answer.message);
   }
   return answer;
 }
 
-/** As a range query, but it reports its progress, and the server's time limit for requests does not apply. */
-async function streamMetrics(
-  parameters: { q: string; start: number; end: number; step: number },
-  signal: AbortSignal,
-  onProgress: (progress: Progress) => void,
-): Promise<MetricsAnswer> {
+/** As {@link fetchMetrics}, but it reports its progress. */
+async function streamMetrics(parameters: MetricsRequest, signal: AbortSignal): Promise<MetricsAnswer> {
   const nanos = (seconds: number) => `${seconds}000000000`;
   const { q: query, start, end, step } = parameters;
-  const request = { query, start: nanos(start), end: nanos(end), step: nanos(step) };
+  const request = { query, start: nanos(start), end: nanos(end), step: step ? nanos(step) : undefined };
+  const method = step ? 'MetricsQueryRange' : 'MetricsQueryInstant';
   const series = new Map<string, Series>();
   let progress = '';
   try {
-    for await (const message of stream<MetricsAnswer>('MetricsQueryRange', request, signal)) {
+    for await (const message of stream<MetricsAnswer>(method, request, signal)) {
       // The whole answer comes last, in one or more messages with the same progress.
       if (JSON.stringify(message.metrics) !== progress) {
         progress = JSON.stringify(message.metrics);
@@ -75,11 +78,10 @@ async function streamMetrics(
       if (message.message) {
         reportPartial(message.message);
       }
-      onProgress(message.metrics ?? {});
     }
   } catch (failure) {
     if (cannotStream(failure)) {
-      return askMetrics('query_range', parameters, signal);
+      return fetchMetrics(parameters, signal);
     }
     throw failure;
   }
@@ -95,12 +97,11 @@ export async function seriesOf(
   range: Range,
   signal?: AbortSignal,
   step = stepOf(range),
-  onProgress?: (progress: Progress) => void,
 ): Promise<MetricsAnswer> {
   const first = Math.min(range.end, Math.ceil(range.start / step) * step);
   const last = Math.max(first, (Math.ceil(Math.min(range.end, Date.now() / 1000) / step) - 1) * step);
   const partial = async (start: number, end: number, at: number): Promise<MetricsAnswer> => {
-    const answer = end > start ? await askMetrics('query', { q: query, start, end }, signal) : {};
+    const answer = end > start ? await askMetrics({ q: query, start, end }, signal) : {};
     return {
       series: answer.series
         ?.filter(({ value }) => Number(value))
@@ -111,10 +112,7 @@ export async function seriesOf(
     if (last <= first) {
       return {};
     }
-    const parameters = { q: query, start: first, end: last, step };
-    const answer = await (signal && onProgress && last - first > LONG_SECONDS
-      ? streamMetrics(parameters, signal, onProgress)
-      : askMetrics('query_range', parameters, signal));
+    const answer = await askMetrics({ q: query, start: first, end: last, step }, signal);
     return {
       series: answer.series?.map((one) => ({
         ...one,
@@ -165,7 +163,7 @@ export function stepOf({ start, end }: Range): number {
 
 /** One value for each series, for the whole of a range. */
 export async function valuesOf(query: string, range: Range, signal?: AbortSignal): Promise<Series[]> {
-  return (await askMetrics('query', { q: query, ...range }, signal)).series ?? [];
+  return (await askMetrics({ q: query, ...range }, signal)).series ?? [];
 }
 
 /** The number of spans that a query selects in a range. */

@@ -1,3 +1,4 @@
+import { reportProgress, type Progress } from '../state/work';
 import { ApiError, apiAddress, ask, type ProblemType } from './client';
 
 const HEADER_BYTES = 5;
@@ -15,7 +16,11 @@ const TYPES: Record<number, ProblemType> = {
  * Calls a streaming method with gRPC-Web and JSON, and yields each message as it arrives. A frame is a byte of flags,
  * the length in four bytes, and JSON; the last one has the status as HTTP headers.
  */
-export async function* stream<T>(method: string, request: object, signal: AbortSignal): AsyncGenerator<T> {
+export async function* stream<T extends { metrics?: Progress }>(
+  method: string,
+  request: object,
+  signal: AbortSignal,
+): AsyncGenerator<T> {
   const response = await ask(apiAddress(`tempopb.StreamingQuerier/${method}`), {
     method: 'POST',
     headers: { 'Content-Type': 'application/grpc-web+json' },
@@ -31,7 +36,9 @@ export async function* stream<T>(method: string, request: object, signal: AbortS
     if (flags & TRAILERS) {
       check(new Headers(text.split('\r\n').filter(Boolean).map(header)));
     } else {
-      yield JSON.parse(text) as T;
+      const message = JSON.parse(text) as T;
+      reportProgress(signal, request, message.metrics);
+      yield message;
     }
   }
 }

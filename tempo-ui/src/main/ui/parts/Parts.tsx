@@ -5,6 +5,7 @@ import { ApiError } from '../api/client';
 import { visible } from '../api/values';
 import { retry } from '../state/retry';
 import { change, currentView } from '../state/url';
+import { CANCELLED } from '../state/work';
 import { hue } from './colour';
 
 /** As a `ref`, focuses an element when it is mounted. */
@@ -80,6 +81,9 @@ async function copyText(text: string): Promise<void> {
 
 /** An error message, with a way to recover if there is one. */
 export function Problem({ failure }: { failure: unknown }) {
+  if (failure === CANCELLED) {
+    return null; // Working says it once for the page
+  }
   if (failure instanceof ApiError && failure.wantsTenant) {
     return <TenantForm />;
   }

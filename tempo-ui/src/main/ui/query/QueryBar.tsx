@@ -4,6 +4,7 @@ import { ApiError } from '../api/client';
 import { interpret, type Interpretation } from '../api/text';
 import { visible } from '../api/values';
 import { Problem } from '../parts/Parts';
+import { Working } from '../parts/Working';
 import { usePartial } from '../state/partial';
 import { rangeOf } from '../state/range';
 import { change, currentView, show, type View } from '../state/url';
@@ -104,6 +105,7 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain }: P
         )}
         {(!mistake || filterOf(query)) && <Builder query={filterOf(draft) ? draft : query} range={range} onRun={run} />}
       </section>
+      <Working />
       {meant?.query === query && meant.notes.map((note) => <p class="note">{visible(note)}</p>)}
       {notInterpreted !== undefined && <Problem failure={notInterpreted} />}
       {partial && <p class="note">{`The figures are partial: ${visible(partial)}`}</p>}

@@ -11,7 +11,6 @@ import { NoResults } from './NoResults';
 import { Overview } from './Overview';
 import { QueryChart } from './QueryChart';
 import { Results, newestFirst } from './Results';
-import { Running } from './Running';
 import { Summary } from './Summary';
 import { useSearch } from './useSearch';
 
@@ -24,7 +23,7 @@ export function Search() {
   const [runs, setRuns] = useState(0);
   const [chosen, setChosen] = useState<string[]>([]);
   const [restored] = useState(takeResults);
-  const { state, cancel, showMore } = useSearch(view, limit, runs, restored?.state);
+  const { state, showMore } = useSearch(view, limit, runs, restored?.state);
   const { answer, range, running, cancelled, failure } = state;
   const answered = { ...view, q: state.query };
   useLayoutEffect(() => {
@@ -50,11 +49,7 @@ export function Search() {
   const more = answer.nextPage !== undefined || ((running || Boolean(cancelled)) && traces.length >= limit);
   const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
   const nothing = traces.length === 0 && !running && !cancelled && failure === undefined && !calculates(query);
-  const status = running ? (
-    <Running verb="searching" progress={answer.metrics} onCancel={cancel} />
-  ) : (
-    cancelled && <span>The search was cancelled before it had looked everywhere.</span>
-  );
+  const status = cancelled && <span>The search was cancelled before it had looked everywhere.</span>;
   return (
     <>
       <QueryBar view={view} action="Search" failure={failure} onAgain={() => setRuns((n) => n + 1)} />
@@ -62,9 +57,7 @@ export function Search() {
         <i style={{ width: `${totalJobs > 0 ? Math.max(4, (100 * completedJobs) / totalJobs) : 30}%` }} />
       </div>
       {measures(query) && <QueryChart query={query} range={range} />}
-      {traces.length === 0 && (cancelled || (running && completedJobs < totalJobs)) && (
-        <div class="summary">{status}</div>
-      )}
+      {traces.length === 0 && cancelled && <div class="summary">{status}</div>}
       {traces.length > 0 && (
         <>
           <Overview traces={traces} more={more} range={range} view={answered} />

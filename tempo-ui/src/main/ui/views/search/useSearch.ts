@@ -6,6 +6,7 @@ import { rangeOf, type Range } from '../../state/range';
 import { rememberQuery } from '../../state/recent';
 import { useRetries } from '../../state/retry';
 import type { View } from '../../state/url';
+import { Work } from '../../state/work';
 import { nanosOf, startMillis } from './Results';
 
 /** The fields that results show of each span. */
@@ -57,25 +58,25 @@ export function useSearch(
   limit: number,
   run: number,
   restored?: SearchState,
-): { state: SearchState; cancel: () => void; showMore: () => void } {
+): { state: SearchState; showMore: () => void } {
   const [state, setState] = useState<SearchState>(
     restored ?? { answer: {}, query: view.q, range: rangeOf(view), running: true },
   );
-  const control = useRef(new AbortController());
+  const work = useRef<Work>();
+  const begin = () => (work.current = new Work(() => setState((old) => ({ ...old, running: false, cancelled: true }))));
   const skip = useRef(restored !== undefined);
-  const retries = useRetries(state.failure);
+  const retries = useRetries(state.cancelled || state.failure);
   useEffect(() => {
     if (skip.current) {
       skip.current = false;
-      return () => control.current.abort();
+      return () => work.current?.abort();
     }
-    const own = new AbortController();
-    control.current = own;
     const [query, range] = [view.q, rangeOf(view)];
     if (calculates(view.q ?? '')) {
       setState({ answer: {}, query, range, running: false });
       return undefined;
     }
+    const own = begin();
     const request = { query: withKnown(view.q ?? '', view.order === 'longest'), range, limit };
     setState((old) => ({ ...old, running: true, cancelled: false, failure: undefined }));
     void (async () => {
@@ -85,6 +86,7 @@ export function useSearch(
           last = answer;
           setState({ answer, query, range, running: true });
         }
+        own.end();
         setState({ answer: last, query, range, running: false });
         if (view.q && last.traces?.length) {
           rememberQuery(view.q);
@@ -98,22 +100,19 @@ export function useSearch(
         ).catch(() => {});
       } catch (failure) {
         if (!own.signal.aborted) {
+          own.end();
           setState({ answer: {}, query, range, running: false, failure });
         }
       }
     })();
     return () => {
       own.abort();
-      control.current.abort();
+      work.current?.abort();
     };
   }, [view.q, view.since, view.start, view.end, view.order, view.tenant, limit, run, retries]);
-  const cancel = () => {
-    control.current.abort();
-    setState((old) => ({ ...old, running: false, cancelled: true }));
-  };
   const showMore = async () => {
-    const own = new AbortController();
-    control.current = own;
+    work.current?.end();
+    const own = begin();
     const { answer: before, query, range } = state;
     const request = {
       query: withKnown(query ?? '', view.order === 'longest'),
@@ -130,22 +129,28 @@ export function useSearch(
     }));
     try {
       let last: SearchAnswer = {};
-      for await (const answer of search(request, own.signal)) {
-        last = answer;
-        // Only whole pages are added, so that a cancelled one can be asked for again.
-        setState((old) => ({ ...old, answer: { ...old.answer, metrics: answer.metrics } }));
-      }
+      // A page is empty if earlier ones had all its traces.
+      do {
+        for await (const answer of search(request, own.signal)) {
+          last = answer;
+          // Only whole pages are added, so that a cancelled one can be asked for again.
+          setState((old) => ({ ...old, answer: { ...old.answer, metrics: answer.metrics } }));
+        }
+        request.page = last.nextPage;
+      } while (request.page && !last.traces?.length);
+      own.end();
       setState((old) => ({ ...old, answer: { ...last, traces: appended(old.answer, last) }, running: false }));
     } catch (failure) {
       if (!own.signal.aborted) {
+        own.end();
         setState((old) => ({ ...old, running: false, failure }));
       }
     }
   };
-  return { state, cancel, showMore: () => void showMore() };
+  return { state, showMore: () => void showMore() };
 }
 
-/** Parts of a trace that are stored far apart can be on two pages. */
+/** A trace that changes between two requests can be on both pages. */
 function appended({ traces = [] }: SearchAnswer, page: SearchAnswer): FoundTrace[] {
   const known = new Set(traces.map(({ traceID }) => traceID));
   return [...traces, ...(page.traces ?? []).filter(({ traceID }) => !known.has(traceID))];

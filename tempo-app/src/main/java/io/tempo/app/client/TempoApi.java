@@ -54,6 +54,8 @@ public final class TempoApi implements AutoCloseable {
                         .followRedirects(HttpClient.Redirect.NORMAL)
                         .build();
         prototype.header("Accept", "application/json");
+        // Otherwise the server ends a query at its own limit, whatever the timeout is.
+        prototype.header("Prefer", "wait=" + timeout.toSeconds());
     }
 
     /**

@@ -1,8 +1,10 @@
 package io.tempo.querier.api;
 
+import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.util.TimeoutMode;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
@@ -12,10 +14,13 @@ import io.tempo.core.server.PlainText;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Runs an endpoint of the query API off the event loop, finds the tenants, and turns whatever goes
@@ -25,6 +30,10 @@ import java.util.concurrent.RejectedExecutionException;
 final class ApiHandler {
 
     private static final Logger log = LoggerFactory.getLogger(ApiHandler.class);
+
+    /** The preference of RFC 7240, section 4.3, in seconds. */
+    private static final Pattern WAIT =
+            Pattern.compile("(?i)(?:^|,)\\s*wait\\s*=\\s*(\\d{1,9})\\s*(?:$|[,;])");
 
     private final Executor threads;
     private final QueryTenants tenants;
@@ -45,6 +54,7 @@ final class ApiHandler {
     HttpService service(Endpoint endpoint) {
         return (ctx, request) -> {
             CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
+            waitAsPreferred(ctx, request, answer);
             try {
                 threads.execute(() -> answer.complete(answer(endpoint, ctx, request)));
             } catch (RejectedExecutionException stopping) {
@@ -52,6 +62,23 @@ final class ApiHandler {
             }
             return HttpResponse.of(answer);
         };
+    }
+
+    /**
+     * Gives a query the time that its client is willing to wait, on top of the server's limit, so
+     * that the client gives up first. The client gets no more time to read the answer.
+     */
+    private static void waitAsPreferred(
+            ServiceRequestContext ctx, HttpRequest request, CompletableFuture<?> answer) {
+        Matcher wait = WAIT.matcher(request.headers().get(HttpHeaderNames.PREFER, ""));
+        long limitMillis = ctx.requestTimeoutMillis();
+        if (limitMillis > 0 && wait.find()) {
+            ctx.setRequestTimeout(
+                    TimeoutMode.EXTEND, Duration.ofSeconds(Long.parseLong(wait.group(1))));
+            var _ =
+                    answer.thenRun(
+                            () -> ctx.setRequestTimeoutMillis(TimeoutMode.SET_FROM_NOW, limitMillis));
+        }
     }
 
     private HttpResponse answer(Endpoint endpoint, ServiceRequestContext ctx, HttpRequest request) {

@@ -48,6 +48,9 @@ final class QueryRun implements JobQueue.Source {
 
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    /** Without results, progress is reported this often: users see it, and proxies keep waiting. */
+    private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private volatile Plan plan;
     private final JobQueue queue;
     private final QueryContext query;
@@ -420,7 +423,7 @@ final class QueryRun implements JobQueue.Source {
     /**
      * Merges results until all jobs are done.
      *
-     * @param merged called now and then, when there was something new
+     * @param merged called after each result, and now and then while there is none
      * @throws CancellationException if nobody waits for the answer any more
      * @throws QueryTimeoutException if the query's time is over
      * @throws BlocksGoneException if blocks were deleted before they were read
@@ -447,9 +450,13 @@ final class QueryRun implements JobQueue.Source {
     private void merge(long nanos, Runnable merged) throws InterruptedException {
         long began = System.nanoTime();
         for (long left = nanos; left > 0; left = nanos - (System.nanoTime() - began)) {
-            Attempt attempt = take(left);
+            Attempt attempt = take(Math.min(left, REPORT_NANOS));
             if (attempt == null) {
-                return;
+                if (left <= REPORT_NANOS || isDrained()) {
+                    return;
+                }
+                merged.run();
+                continue;
             }
             if (hasMore()) {
                 // There may be room for further results.
@@ -533,10 +540,7 @@ final class QueryRun implements JobQueue.Source {
                 if (attempt != null) {
                     return attempt;
                 }
-                if (next == released
-                        && underWay.isEmpty()
-                        && again.isEmpty()
-                        && finished.isEmpty()) {
+                if (isDrained()) {
                     return null;
                 }
                 query.check();
@@ -546,6 +550,20 @@ final class QueryRun implements JobQueue.Source {
                 long wait = Math.min(left, CHECK_NANOS);
                 left -= wait - changed.awaitNanos(wait);
             }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Whether all released jobs have succeeded, and are merged. */
+    private boolean isDrained() {
+        lock.lock();
+        try {
+            return failure == null
+                    && next == released
+                    && underWay.isEmpty()
+                    && again.isEmpty()
+                    && finished.isEmpty();
         } finally {
             lock.unlock();
         }

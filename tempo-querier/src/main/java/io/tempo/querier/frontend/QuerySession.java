@@ -140,7 +140,7 @@ final class QuerySession implements AutoCloseable {
         return query;
     }
 
-    /** Runs jobs until all are done; {@code merged} is called when there was something new. */
+    /** Runs jobs until all are done; {@code merged} is as for {@link QueryRun#await}. */
     void run(QueryRun.Plan plan, JobQueue queue, Consumer<QueryRun> merged)
             throws InterruptedException {
         QueryRun run = new QueryRun(plan, queue, cache, query, this::isIncomplete);

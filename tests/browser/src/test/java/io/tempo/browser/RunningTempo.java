@@ -11,6 +11,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.List;
 
 /** A complete tempo in this process, on free ports, with its data in a folder. */
 final class RunningTempo implements AutoCloseable {
@@ -20,10 +21,20 @@ final class RunningTempo implements AutoCloseable {
 
     /** Starts with more keys at the end of its configuration. */
     RunningTempo(Path data, String... yaml) throws StartException {
+        this(data, "backend: local, local: {path: \"" + data + "/blocks\"}", "", List.of(yaml));
+    }
+
+    /**
+     * Likewise, with another store.
+     *
+     * @param store the keys of {@code storage.trace}, as YAML without braces
+     * @param server more keys of {@code server}, likewise
+     */
+    RunningTempo(Path data, String store, String server, List<String> yaml) throws StartException {
         String base =
                 """
                 server: {http_listen_address: localhost, http_listen_port: 0,
-                  grpc_listen_address: localhost, grpc_listen_port: 0}
+                  grpc_listen_address: localhost, grpc_listen_port: 0, %s}
                 distributor:
                   receivers:
                     otlp:
@@ -31,9 +42,9 @@ final class RunningTempo implements AutoCloseable {
                         http: {endpoint: "localhost:0"}
                         grpc: {endpoint: "localhost:0"}
                 live_store: {wal: {path: "%s/live"}}
-                storage: {trace: {backend: local, local: {path: "%s/blocks"}}}
+                storage: {trace: {%s}}
                 """
-                        .formatted(data, data);
+                        .formatted(server, data, store);
         process =
                 TempoProcess.start(
                         ConfigLoader.loadYaml("test.yaml", base + String.join("\n", yaml)));

@@ -20,7 +20,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -47,6 +49,7 @@ public final class GcsTestServer {
     private final HttpServer server;
     private final Map<String, Bucket> buckets = new HashMap<>();
     private final Map<String, Session> sessions = new HashMap<>();
+    private final Map<String, Consumer<String>> beforeRequests = new ConcurrentHashMap<>();
     private long nextNumber = 1_700_000_000_000_000L;
 
     private static final Reply THROTTLED =
@@ -118,6 +121,11 @@ public final class GcsTestServer {
         return name;
     }
 
+    /** From now on, an action is told the object of each request to a bucket, and may block. */
+    public void beforeRequests(String bucket, Consumer<String> action) {
+        beforeRequests.put(bucket, action);
+    }
+
     /** The keys of {@code storage.trace.gcs} for a bucket, as YAML without braces. */
     public static String yaml(int port, String bucket) {
         return "bucket_name: %s, endpoint: 'http://127.0.0.1:%d/storage/v1/', insecure: true"
@@ -136,6 +144,10 @@ public final class GcsTestServer {
 
     private void serve(HttpExchange exchange) throws IOException {
         try (exchange) {
+            Matcher path = PATH.matcher(exchange.getRequestURI().getRawPath());
+            if (path.matches() && path.group(3) != null) {
+                beforeRequests.getOrDefault(path.group(2), _ -> {}).accept(name(path.group(3)));
+            }
             Reply reply = answer(exchange, exchange.getRequestBody().readAllBytes());
             exchange.getResponseHeaders().set("Content-Type", "application/json");
             if ("close".equals(exchange.getRequestHeaders().getFirst("Connection"))) {

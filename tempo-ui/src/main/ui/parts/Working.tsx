@@ -1,0 +1,29 @@
+import { retry } from '../state/retry';
+import { CANCELLED, useWork } from '../state/work';
+
+/** Says how far the queries of the page are, and lets the user stop them. */
+export function Working() {
+  const all = useWork();
+  const running = all.filter(({ signal }) => !signal.aborted);
+  if (running.length === 0) {
+    return all.length === 0 ? null : (
+      <p key="cancelled" class="working">
+        <span role="status">{CANCELLED.message}</span>
+        <button type="button" onClick={retry}>
+          Try again
+        </button>
+      </p>
+    );
+  }
+  const requests = running.flatMap(({ progress }) => [...progress.values()]);
+  const done = requests.reduce((sum, { completedJobs = 0 }) => sum + completedJobs, 0);
+  const total = requests.reduce((sum, { totalJobs = 0 }) => sum + totalJobs, 0);
+  return (
+    <p key="running" class="working delayed">
+      <span>{done < total ? `Working, ${done} of ${total} parts done` : 'Working …'}</span>
+      <button type="button" onClick={() => running.forEach((work) => work.cancel())}>
+        Cancel
+      </button>
+    </p>
+  );
+}
