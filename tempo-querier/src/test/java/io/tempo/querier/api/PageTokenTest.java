@@ -51,6 +51,19 @@ final class PageTokenTest {
     }
 
     @Test
+    void aTokenOfVersion04IsRead() throws ApiException {
+        String token =
+                "DR-YkkwQ9OvA2QYYhIjB2QYiIAoQAAAAAAAAAAAAAAAAAAAADBGvmN29ee70GBjApP8eKlAZAAAAAAAA"
+                    + "ACcAAAAAAAAAAwAAAAAAAAA1AAAAAAAAABEAAAAAAAAAHwAAAAAAAAAtAAAAAAAAAAkAAAAAAAAAOwAA"
+                    + "AAAAAAAXAAAAAAAAADIKAAAAAAAAAAAAAA";
+        SearchParameters later =
+                parse("q={} with (order%3D\"duration\")&page=" + token, NOW, Duration.ZERO);
+        SearchPage page = later.page().orElseThrow().page();
+        assertThat(page.after().orElseThrow().traceId()).isEqualTo(new TraceId(0, 12));
+        assertThat(page.shown()).hasSize(10).contains(new SearchPage.Shown(25, 0));
+    }
+
+    @Test
     void aTokenIsRefusedWithAnotherQueryOrBeyondTheLimit() throws ApiException {
         String token = token();
         assertThatThrownBy(() -> parse("q={true}&page=" + token, NOW, Duration.ZERO))
