@@ -1,7 +1,7 @@
 package io.tempo.app.terminal;
 
-import io.tempo.core.config.schema.PrometheusDuration;
 import io.tempo.core.model.GoDuration;
+import io.tempo.core.model.PrometheusDuration;
 
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;

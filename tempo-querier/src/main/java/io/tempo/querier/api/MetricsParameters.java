@@ -1,8 +1,8 @@
 package io.tempo.querier.api;
 
 import io.tempo.core.config.QueryFrontendConfig;
-import io.tempo.core.config.schema.PrometheusDuration;
 import io.tempo.core.model.GoDuration;
+import io.tempo.core.model.PrometheusDuration;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 

@@ -1,7 +1,7 @@
 package io.tempo.querier.api;
 
-import io.tempo.core.config.schema.PrometheusDuration;
 import io.tempo.core.model.GoDuration;
+import io.tempo.core.model.PrometheusDuration;
 
 import java.time.Duration;
 import java.time.Instant;

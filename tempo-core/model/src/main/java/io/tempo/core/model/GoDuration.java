@@ -177,7 +177,7 @@ public final class GoDuration {
         return invalid(text, "longer than 292 years, the limit of 64-bit nanoseconds");
     }
 
-    private static IllegalArgumentException invalid(String text, String why) {
+    static IllegalArgumentException invalid(String text, String why) {
         String shown = text.length() <= 64 ? text : text.substring(0, 64) + "…";
         return new IllegalArgumentException("'" + shown + "' is not a duration: " + why);
     }

@@ -1,6 +1,7 @@
 package io.tempo.core.config.schema;
 
 import io.tempo.core.model.GoDuration;
+import io.tempo.core.model.PrometheusDuration;
 
 import java.time.Duration;
 import java.util.List;

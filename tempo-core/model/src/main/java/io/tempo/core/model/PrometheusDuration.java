@@ -1,4 +1,6 @@
-package io.tempo.core.config.schema;
+package io.tempo.core.model;
+
+import static io.tempo.core.model.GoDuration.invalid;
 
 import java.time.Duration;
 
@@ -74,7 +76,7 @@ public final class PrometheusDuration {
     }
 
     /** {@code 0s}, {@code 2w}, {@code 1d12h}; what is below a millisecond is dropped. */
-    static String format(Duration duration) {
+    public static String format(Duration duration) {
         long rest = duration.toMillis();
         if (rest == 0) {
             return "0s";
@@ -89,10 +91,5 @@ public final class PrometheusDuration {
             }
         }
         return out.toString();
-    }
-
-    private static IllegalArgumentException invalid(String text, String why) {
-        String shown = text.length() <= 64 ? text : text.substring(0, 64) + "…";
-        return new IllegalArgumentException("'" + shown + "' is not a duration: " + why);
     }
 }
