@@ -9,7 +9,6 @@ import io.tempo.core.traceql.FieldExpression.UnaryOperation;
 import io.tempo.core.traceql.FieldExpression.Words;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,20 +19,14 @@ import java.util.Optional;
  * are added, and only the first stage counts. Whatever cannot be used at all means no filter.
  *
  * @param filter which spans to look at; empty for all
- * @param groups the same as alternatives of conditions that must all hold; every group has a
- *     comparison; empty exactly when {@code filter} is
  */
-public record TagQuery(Optional<SpansetFilter> filter, List<List<FieldExpression>> groups) {
+public record TagQuery(Optional<SpansetFilter> filter) {
 
     /** Conditions that are given up, one after the other, until the rest can be understood. */
     private static final int MAX_REPAIRS = 8;
 
     /** Looks at all spans. */
-    public static final TagQuery UNFILTERED = new TagQuery(Optional.empty(), List.of());
-
-    public TagQuery {
-        groups = groups.stream().map(List::copyOf).toList();
-    }
+    public static final TagQuery UNFILTERED = new TagQuery(Optional.empty());
 
     /** There are more alternatives than allowed. */
     public static final class TooManyGroupsException extends RuntimeException {
@@ -69,12 +62,7 @@ public record TagQuery(Optional<SpansetFilter> filter, List<List<FieldExpression
         if (countGroups(expression) > maxGroups) {
             throw new TooManyGroupsException(maxGroups);
         }
-        return new TagQuery(filter, groups(expression));
-    }
-
-    /** The same for all spellings of the same filter: a cache key. */
-    public String text() {
-        return filter.map(SpansetFilter::text).orElse("{}");
+        return new TagQuery(filter);
     }
 
     private static Optional<Query> lenientParse(String text) {
@@ -149,30 +137,5 @@ public record TagQuery(Optional<SpansetFilter> filter, List<List<FieldExpression
             return Math.min(1L + Integer.MAX_VALUE, operator == Operator.OR ? l + r : l * r);
         }
         return 1;
-    }
-
-    private static List<List<FieldExpression>> groups(FieldExpression expression) {
-        List<List<FieldExpression>> result = new ArrayList<>();
-        if (expression instanceof BinaryOperation(Operator operator, var left, var right, _)
-                && operator.isLogical()) {
-            List<List<FieldExpression>> l = groups(left);
-            List<List<FieldExpression>> r = groups(right);
-            if (operator == Operator.OR) {
-                result.addAll(l);
-                result.addAll(r);
-                return result;
-            }
-            for (List<FieldExpression> a : l) {
-                for (List<FieldExpression> b : r) {
-                    List<FieldExpression> both = new ArrayList<>(a);
-                    both.addAll(b);
-                    result.add(both);
-                }
-            }
-            return result;
-        }
-        boolean always = expression instanceof Literal(Static value, _) && value == Static.TRUE;
-        result.add(always ? List.of() : List.of(expression));
-        return result;
     }
 }

@@ -8,8 +8,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import java.util.List;
-
 class TagQueryTest {
 
     @ParameterizedTest
@@ -41,7 +39,7 @@ class TagQueryTest {
     void usesWhatIsThere(String text, String filter) {
         TagQuery query = TagQuery.parse(text, 100);
         assertThat(query.filter().isEmpty()).isFalse();
-        assertThat(query.text()).isEqualTo(filter);
+        assertThat(query.filter().orElseThrow().text()).isEqualTo(filter);
     }
 
     @ParameterizedTest
@@ -67,23 +65,21 @@ class TagQueryTest {
             })
     void otherwiseDoesNotFilter(String text) {
         assertThat(TagQuery.parse(text, 100)).isEqualTo(TagQuery.UNFILTERED);
-        assertThat(TagQuery.parse(text, 100).text()).isEqualTo("{}");
+        assertThat(TagQuery.parse(text, 100).filter()).isEmpty();
     }
 
     @Test
-    void expandsAlternatives() {
-        TagQuery query = TagQuery.parse("{ .a = 1 && (.b = 2 || .c = 3) && true || .d != nil }", 3);
-        assertThat(texts(query))
-                .containsExactly(
-                        List.of(".a = 1", ".b = 2"),
-                        List.of(".a = 1", ".c = 3"),
-                        List.of(".d != nil"));
+    void countsAlternatives() {
+        String text = "{ .a = 1 && (.b = 2 || .c = 3) && true || .d != nil }";
+        assertThat(TagQuery.parse(text, 3).filter()).isPresent();
+        assertThatThrownBy(() -> TagQuery.parse(text, 2))
+                .isInstanceOf(TagQuery.TooManyGroupsException.class);
     }
 
     @Test
     void limitsAlternatives() {
         String text = "{ (.a = 1 || .b = 2) && (.c = 3 || .d = 4) }";
-        assertThat(TagQuery.parse(text, 4).groups()).hasSize(4);
+        assertThat(TagQuery.parse(text, 4).filter()).isPresent();
         assertThatThrownBy(() -> TagQuery.parse(text, 3))
                 .isInstanceOf(TagQuery.TooManyGroupsException.class)
                 .hasMessage(
@@ -93,11 +89,5 @@ class TagQueryTest {
         assertThatThrownBy(
                         () -> TagQuery.parse("{ " + (pair + " && ").repeat(300) + pair + "}", 100))
                 .isInstanceOf(TagQuery.TooManyGroupsException.class);
-    }
-
-    private static List<List<String>> texts(TagQuery query) {
-        return query.groups().stream()
-                .map(group -> group.stream().map(FieldExpression::text).toList())
-                .toList();
     }
 }

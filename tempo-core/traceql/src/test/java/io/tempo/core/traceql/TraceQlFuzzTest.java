@@ -258,8 +258,7 @@ class TraceQlFuzzTest {
         } catch (TraceQlException refused) {
             assertThat(refused.getMessage()).contains(" at line ").hasSizeLessThan(1000);
         }
-        TagQuery tags = TagQuery.parse(text, Integer.MAX_VALUE);
-        assertThat(tags.groups().isEmpty()).isEqualTo(tags.filter().isEmpty());
+        assertThat(TagQuery.parse(text, Integer.MAX_VALUE).filter()).isNotNull();
         try {
             TraceQl.parseAttribute(text);
         } catch (TraceQlException refused) {
