@@ -1,15 +1,12 @@
 package io.tempo.core.otlp;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.columns.SpanColumnsBuilder;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -70,21 +67,6 @@ public final class TraceCombiner {
     public TraceCombiner(long maxBytes, Span begin) {
         this.maxBytes = maxBytes > 0 ? maxBytes : Long.MAX_VALUE;
         this.begin = begin;
-    }
-
-    /**
-     * Adds an encoded tempopb Trace.
-     *
-     * @throws OtlpException if it is not one
-     */
-    public void add(byte[] encodedTrace) throws OtlpException {
-        TracesData part;
-        try {
-            part = TracesData.parseFrom(encodedTrace);
-        } catch (InvalidProtocolBufferException e) {
-            part = repaired(encodedTrace);
-        }
-        add(part);
     }
 
     /** Adds a part of the trace. */
@@ -236,18 +218,5 @@ public final class TraceCombiner {
 
     private static Span firstSpan(ResourceSpans.Builder resource) {
         return resource.getScopeSpans(0).getSpans(0);
-    }
-
-    /** A trace whose text is not all UTF-8, which protobuf's parser refuses and we do not. */
-    private static TracesData repaired(byte[] encodedTrace) throws OtlpException {
-        SpanBatch batch = OtlpScanner.scan(encodedTrace);
-        SpanColumnsBuilder builder = new SpanColumnsBuilder();
-        new OtlpColumnAppender(builder, 0).appendAll(batch);
-        SpanColumns columns = builder.columns();
-        int[] all = new int[columns.spanCount];
-        for (int s = 0; s < all.length; s++) {
-            all[s] = s;
-        }
-        return TraceEncoder.toTrace(columns, all, 0, all.length);
     }
 }

@@ -1,7 +1,6 @@
 package io.tempo.core.otlp;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 
@@ -20,9 +19,9 @@ class TraceCombinerTest {
     private static final ByteString TRACE_ID = Traces.hex("0af7651916cd43dd8448eb211c80319c");
 
     @Test
-    void keepsASpanOnceButBothOfTwoThatContradictEachOther() throws OtlpException {
+    void keepsASpanOnceButBothOfTwoThatContradictEachOther() {
         TraceCombiner combiner = new TraceCombiner(0);
-        combiner.add(part("a", span(1, SpanKind.SPAN_KIND_SERVER).setName("first")).toByteArray());
+        combiner.add(part("a", span(1, SpanKind.SPAN_KIND_SERVER).setName("first")));
         combiner.add(
                 part(
                         "a",
@@ -132,18 +131,6 @@ class TraceCombinerTest {
         assertThat(answer.getScopeSpans(0).getSpans(0).hasStatus()).isTrue();
         assertThat(answer.getScopeSpans(0).getSpans(0).getFlags()).isZero();
         assertThat(answer.getScopeSpans(0).getSpans(0).getLinks(0).getFlags()).isZero();
-    }
-
-    @Test
-    void readsPartsWhoseTextIsNotUtf8() throws OtlpException {
-        byte[] part = part("a", span(1, SpanKind.SPAN_KIND_SERVER).setName("marker")).toByteArray();
-        int at = new String(part, java.nio.charset.StandardCharsets.ISO_8859_1).indexOf("mark");
-        part[at] = (byte) 0xFF;
-        TraceCombiner combiner = new TraceCombiner(0);
-        combiner.add(part);
-        assertThat(names(combiner.result())).containsExactly("\uFFFDarker");
-        assertThatThrownBy(() -> combiner.add(new byte[] {10, 100}))
-                .isInstanceOf(OtlpException.class);
     }
 
     private static TracesData part(String service, Span.Builder... spans) {
