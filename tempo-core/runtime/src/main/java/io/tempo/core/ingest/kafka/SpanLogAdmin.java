@@ -128,17 +128,13 @@ public final class SpanLogAdmin implements AutoCloseable {
      * are left out.
      */
     public Map<Integer, Long> ends(Collection<Integer> partitions) throws InterruptedException {
-        Map<Integer, Long> ends = new HashMap<>();
-        ask(partitions, OffsetSpec.latest(), ends);
-        return ends;
+        return collect(ask(partitions, OffsetSpec.latest()));
     }
 
     /** Offsets of the first records that have not been deleted; else as {@link #ends}. */
     public Map<Integer, Long> beginnings(Collection<Integer> partitions)
             throws InterruptedException {
-        Map<Integer, Long> beginnings = new HashMap<>();
-        ask(partitions, OffsetSpec.earliest(), beginnings);
-        return beginnings;
+        return collect(ask(partitions, OffsetSpec.earliest()));
     }
 
     /**
@@ -160,12 +156,7 @@ public final class SpanLogAdmin implements AutoCloseable {
                                         }
                                     });
         }
-        collect(asked, new HashMap<>());
-    }
-
-    private void ask(Collection<Integer> partitions, OffsetSpec spec, Map<Integer, Long> found)
-            throws InterruptedException {
-        collect(ask(partitions, spec), found);
+        collect(asked);
     }
 
     private Map<TopicPartition, KafkaFuture<Long>> ask(
@@ -190,9 +181,9 @@ public final class SpanLogAdmin implements AutoCloseable {
         return offsets;
     }
 
-    private static void collect(
-            Map<TopicPartition, KafkaFuture<Long>> asked, Map<Integer, Long> found)
+    private static Map<Integer, Long> collect(Map<TopicPartition, KafkaFuture<Long>> asked)
             throws InterruptedException {
+        Map<Integer, Long> found = new HashMap<>();
         for (Map.Entry<TopicPartition, KafkaFuture<Long>> partition : asked.entrySet()) {
             try {
                 found.put(
@@ -206,6 +197,7 @@ public final class SpanLogAdmin implements AutoCloseable {
                 }
             }
         }
+        return found;
     }
 
     // ---- groups ----

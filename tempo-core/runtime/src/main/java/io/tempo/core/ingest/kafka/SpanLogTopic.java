@@ -66,17 +66,6 @@ public record SpanLogTopic(Uuid id, int partitions) {
         return find(admin, kafka);
     }
 
-    /**
-     * As {@link #ensure(Admin, IngestConfig.Kafka)}, with a client of its own, which does not
-     * outlive the call.
-     */
-    public static SpanLogTopic ensure(KafkaClients clients, IngestConfig.Kafka kafka)
-            throws ExecutionException, TimeoutException, InterruptedException {
-        try (AdminSession session = new AdminSession(clients, kafka)) {
-            return ensure(session.admin(), kafka);
-        }
-    }
-
     /** Asks the brokers for the topic; see {@link #ensure(Admin, IngestConfig.Kafka)}. */
     public static SpanLogTopic find(Admin admin, IngestConfig.Kafka kafka)
             throws ExecutionException, TimeoutException, InterruptedException {
