@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
 
 import java.time.Duration;
@@ -41,9 +42,9 @@ final class BlockBuilderMetrics {
         private OfPartition(MeterRegistry registry, int partition) {
             String p = Integer.toString(partition);
             fetchDuration = timer("fetch_duration_seconds").tag("partition", p).register(registry);
-            fetchedBytes = counter(registry, "fetch_bytes_total", p);
-            fetchedRecords = counter(registry, "fetch_records_total", p);
-            fetchErrors = counter(registry, "fetch_errors_total", p);
+            fetchedBytes = registry.counter(PREFIX + "fetch_bytes_total", "partition", p);
+            fetchedRecords = registry.counter(PREFIX + "fetch_records_total", "partition", p);
+            fetchErrors = registry.counter(PREFIX + "fetch_errors_total", "partition", p);
             sectionDuration =
                     timer("process_partition_section_duration_seconds")
                             .tag("partition", p)
@@ -55,47 +56,28 @@ final class BlockBuilderMetrics {
                             .tag("state", "Active")
                             .register(registry);
         }
-
-        private static Counter counter(MeterRegistry registry, String name, String partition) {
-            return Counter.builder(PREFIX + name).tag("partition", partition).register(registry);
-        }
     }
 
     BlockBuilderMetrics(MeterRegistry registry) {
         this.registry = registry;
         cycleDuration = timer("consume_cycle_duration_seconds").register(registry);
-        dedupedSpans = Counter.builder(PREFIX + "spans_deduped_total").register(registry);
+        dedupedSpans = registry.counter(PREFIX + "spans_deduped_total");
         damagedRecords = dropped("decoding_failed");
         recordsWithoutTenant = dropped("invalid_tenant");
         unreadableRecords = dropped("unreadable_batch");
         deletedRecords = dropped("deleted");
-        sectionFailures = Counter.builder(PREFIX + "section_failures_total").register(registry);
-        ticks = Counter.builder(PREFIX + "ticks_total").register(registry);
-        double[] bounds = new double[10];
-        for (int k = 0; k < bounds.length; k++) {
-            bounds[k] = (double) (1 << 20) * (1 << k);
-        }
-        flushSize =
-                DistributionSummary.builder(PREFIX + "flush_size_bytes")
-                        .serviceLevelObjectives(bounds)
-                        .register(registry);
-        sectionBytes =
-                DistributionSummary.builder(PREFIX + "section_bytes")
-                        .serviceLevelObjectives(bounds)
-                        .register(registry);
+        sectionFailures = registry.counter(PREFIX + "section_failures_total");
+        ticks = registry.counter(PREFIX + "ticks_total");
+        flushSize = Histograms.blockSizes(PREFIX + "flush_size_bytes").register(registry);
+        sectionBytes = Histograms.blockSizes(PREFIX + "section_bytes").register(registry);
     }
 
     private Counter dropped(String reason) {
-        return Counter.builder(PREFIX + "records_dropped_total")
-                .tag("reason", reason)
-                .register(registry);
+        return registry.counter(PREFIX + "records_dropped_total", "reason", reason);
     }
 
     private static Timer.Builder timer(String name) {
-        Duration[] bounds = new Duration[12];
-        for (int k = 0; k < bounds.length; k++) {
-            bounds[k] = Duration.ofMillis(125L << k);
-        }
+        Duration[] bounds = Histograms.doubling(Duration.ofMillis(125), 12);
         return Timer.builder(PREFIX + name).serviceLevelObjectives(bounds);
     }
 
@@ -109,18 +91,12 @@ final class BlockBuilderMetrics {
     }
 
     void flushed(TenantId tenant, long bytes) {
-        Counter.builder(PREFIX + "flushed_blocks")
-                .tag("tenant", tenant.value())
-                .register(registry)
-                .increment();
+        registry.counter(PREFIX + "flushed_blocks", "tenant", tenant.value()).increment();
         flushSize.record(bytes);
     }
 
     void discarded(TenantId tenant, String reason, long spans) {
-        Counter.builder("tempo_discarded_spans_total")
-                .tag("reason", reason)
-                .tag("tenant", tenant.value())
-                .register(registry)
+        registry.counter("tempo_discarded_spans_total", "reason", reason, "tenant", tenant.value())
                 .increment(spans);
     }
 }

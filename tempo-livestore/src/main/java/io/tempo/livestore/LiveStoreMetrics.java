@@ -59,14 +59,15 @@ final class LiveStoreMetrics {
         OfTenant(MeterRegistry registry, TenantId tenant) {
             String id = tenant.value();
             bytesReceived =
-                    Counter.builder("tempo_live_store_bytes_received_total")
-                            .tag("tenant", id)
-                            .tag("data_type", "trace")
-                            .register(registry);
+                    registry.counter(
+                            "tempo_live_store_bytes_received_total",
+                            "tenant",
+                            id,
+                            "data_type",
+                            "trace");
             recordsProcessed =
-                    counter(registry, "tempo_live_store_records_processed_total", "tenant", id);
-            tracesCreated =
-                    counter(registry, "tempo_live_store_traces_created_total", "tenant", id);
+                    registry.counter("tempo_live_store_records_processed_total", "tenant", id);
+            tracesCreated = registry.counter("tempo_live_store_traces_created_total", "tenant", id);
             traceTooLarge = discarded(registry, id, "trace_too_large");
             liveTracesExceeded = discarded(registry, id, "live_traces_exceeded");
             gauge(registry, id, "tempo_live_store_live_traces", LiveTenant::liveTraces);
@@ -82,10 +83,7 @@ final class LiveStoreMetrics {
         }
 
         private static Counter discarded(MeterRegistry registry, String id, String reason) {
-            return Counter.builder("tempo_discarded_spans_total")
-                    .tag("reason", reason)
-                    .tag("tenant", id)
-                    .register(registry);
+            return registry.counter("tempo_discarded_spans_total", "reason", reason, "tenant", id);
         }
     }
 
@@ -94,36 +92,31 @@ final class LiveStoreMetrics {
         for (Segment.CutReason reason : Segment.CutReason.values()) {
             blocksCut.put(
                     reason,
-                    counter(
-                            registry,
-                            "tempo_live_store_blocks_cut_total",
-                            "reason",
-                            reason.label()));
+                    registry.counter(
+                            "tempo_live_store_blocks_cut_total", "reason", reason.label()));
         }
-        blocksCompleted = counter("tempo_live_store_blocks_completed_total");
-        failedCompletions = counter("tempo_live_store_failed_completions_total");
-        completionRetries = counter("tempo_live_store_completion_retries_total");
+        blocksCompleted = registry.counter("tempo_live_store_blocks_completed_total");
+        failedCompletions = registry.counter("tempo_live_store_failed_completions_total");
+        completionRetries = registry.counter("tempo_live_store_completion_retries_total");
         completionDuration = timer("tempo_live_store_completion_duration_seconds");
-        completionSize = sizes("tempo_live_store_completion_size_bytes");
-        blocksFlushed = counter("tempo_live_store_local_blocks_flushed_total");
-        failedFlushes = counter("tempo_live_store_local_failed_flushes_total");
-        flushRetries = counter("tempo_live_store_local_flush_retries_total");
+        completionSize =
+                Histograms.blockSizes("tempo_live_store_completion_size_bytes").register(registry);
+        blocksFlushed = registry.counter("tempo_live_store_local_blocks_flushed_total");
+        failedFlushes = registry.counter("tempo_live_store_local_failed_flushes_total");
+        flushRetries = registry.counter("tempo_live_store_local_flush_retries_total");
         flushDuration = timer("tempo_live_store_local_flush_duration_seconds");
-        flushSize = sizes("tempo_live_store_local_flush_size_bytes");
+        flushSize =
+                Histograms.blockSizes("tempo_live_store_local_flush_size_bytes").register(registry);
         blocksCleared =
-                counter(
-                        registry,
-                        "tempo_live_store_blocks_cleared_total",
-                        "block_type",
-                        "complete");
-        walDamages = counter("tempo_live_store_wal_damages_total");
-        walDamagedBytes = counter("tempo_live_store_wal_damaged_bytes_total");
-        tracesCarried = counter("tempo_live_store_traces_carried_total");
+                registry.counter("tempo_live_store_blocks_cleared_total", "block_type", "complete");
+        walDamages = registry.counter("tempo_live_store_wal_damages_total");
+        walDamagedBytes = registry.counter("tempo_live_store_wal_damaged_bytes_total");
+        tracesCarried = registry.counter("tempo_live_store_traces_carried_total");
         backPressure =
                 Histograms.timer("tempo_live_store_back_pressure_duration_seconds").register(registry);
         String waited = "tempo_live_store_back_pressure_seconds_total";
-        waitingForWriters = counter(registry, waited, "reason", "waiting_for_wal");
-        waitingForMemory = counter(registry, waited, "reason", "waiting_for_live_traces");
+        waitingForWriters = registry.counter(waited, "reason", "waiting_for_wal");
+        waitingForMemory = registry.counter(waited, "reason", "waiting_for_live_traces");
     }
 
     /** Begins to measure what is not told but asked. */
@@ -182,27 +175,9 @@ final class LiveStoreMetrics {
         gauges.add(Gauge.builder(name, value).strongReference(true).register(registry));
     }
 
-    private Counter counter(String name) {
-        return Counter.builder(name).register(registry);
-    }
-
-    private static Counter counter(MeterRegistry registry, String name, String key, String value) {
-        return Counter.builder(name).tag(key, value).register(registry);
-    }
-
     private Timer timer(String name) {
-        Duration[] bounds = new Duration[10];
-        for (int k = 0; k < bounds.length; k++) {
-            bounds[k] = Duration.ofSeconds(1L << k);
-        }
-        return Timer.builder(name).serviceLevelObjectives(bounds).register(registry);
-    }
-
-    private DistributionSummary sizes(String name) {
-        double[] bounds = new double[10];
-        for (int k = 0; k < bounds.length; k++) {
-            bounds[k] = (double) (1 << 20) * (1 << k);
-        }
-        return DistributionSummary.builder(name).serviceLevelObjectives(bounds).register(registry);
+        return Timer.builder(name)
+                .serviceLevelObjectives(Histograms.doubling(Duration.ofSeconds(1), 10))
+                .register(registry);
     }
 }

@@ -37,9 +37,7 @@ final class WorkerMetrics {
     }
 
     private void count(String name, int level, long amount) {
-        Counter.builder("tempodb_compaction_" + name)
-                .tag("level", Integer.toString(level))
-                .register(registry)
+        registry.counter("tempodb_compaction_" + name, "level", Integer.toString(level))
                 .increment((double) amount);
     }
 }

@@ -148,9 +148,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     }
 
     private static Counter dropped(MeterRegistry registry, String reason) {
-        return Counter.builder("tempo_live_store_records_dropped_total")
-                .tag("reason", reason)
-                .register(registry);
+        return registry.counter("tempo_live_store_records_dropped_total", "reason", reason);
     }
 
     /**

@@ -53,7 +53,7 @@ final class DeliveryMetrics {
         sent = counts("", tags);
         failed = counts("_failed", tags);
         retried = counts("_retried", tags);
-        bytes = Counter.builder(PREFIX + "bytes_total").tags(tags).register(registry);
+        bytes = registry.counter(PREFIX + "bytes_total", tags);
         duration =
                 Timer.builder(PREFIX + "sent_batch_duration_seconds").tags(tags).register(registry);
         gauge("highest_timestamp_in_seconds", this, m -> m.highestCollected);
@@ -62,13 +62,9 @@ final class DeliveryMetrics {
 
     private Counts counts(String what, Tags all) {
         return new Counts(
-                Counter.builder(PREFIX + "samples" + what + "_total").tags(all).register(registry),
-                Counter.builder(PREFIX + "histograms" + what + "_total")
-                        .tags(all)
-                        .register(registry),
-                Counter.builder(PREFIX + "exemplars" + what + "_total")
-                        .tags(all)
-                        .register(registry));
+                registry.counter(PREFIX + "samples" + what + "_total", all),
+                registry.counter(PREFIX + "histograms" + what + "_total", all),
+                registry.counter(PREFIX + "exemplars" + what + "_total", all));
     }
 
     private <T> void gauge(String name, T source, ToDoubleFunction<T> value) {

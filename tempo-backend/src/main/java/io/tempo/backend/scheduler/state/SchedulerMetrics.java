@@ -53,14 +53,16 @@ public final class SchedulerMetrics {
     public void created(RunningJob job) {
         count("jobs_created_total", job.tenant(), job.kind());
         // Tempo numbers its job providers in the order of the job kinds.
-        Counter.builder(PREFIX + "provider_jobs_merged_total")
-                .tag("id", Integer.toString(job.kind().ordinal()))
-                .register(registry)
+        registry.counter(
+                        PREFIX + "provider_jobs_merged_total",
+                        "id",
+                        Integer.toString(job.kind().ordinal()))
                 .increment();
         if (job.kind() == JobKind.COMPACTION) {
-            Counter.builder(PREFIX + "compaction_jobs_created_total")
-                    .tag("tenant", job.tenant().value())
-                    .register(registry)
+            registry.counter(
+                            PREFIX + "compaction_jobs_created_total",
+                            "tenant",
+                            job.tenant().value())
                     .increment();
         }
     }
@@ -79,9 +81,12 @@ public final class SchedulerMetrics {
 
     /** A job of a redaction has removed traces, or counted them in a dry run. */
     public void redacted(TenantId tenant, boolean dryRun, long traces) {
-        Counter.builder(PREFIX + "redaction_traces_found_total")
-                .tags("tenant", tenant.value(), "mode", dryRun ? "dry_run" : "apply")
-                .register(registry)
+        registry.counter(
+                        PREFIX + "redaction_traces_found_total",
+                        "tenant",
+                        tenant.value(),
+                        "mode",
+                        dryRun ? "dry_run" : "apply")
                 .increment((double) traces);
     }
 
@@ -100,11 +105,14 @@ public final class SchedulerMetrics {
 
     /** Counts a job that a worker returned; another worker will run it. */
     public void retried(RunningJob job) {
-        Counter.builder(PREFIX + "jobs_retry_total")
-                .tag("tenant", job.tenant().value())
-                .tag("job_type", job.kind().label())
-                .tag("worker_id", job.worker())
-                .register(registry)
+        registry.counter(
+                        PREFIX + "jobs_retry_total",
+                        "tenant",
+                        job.tenant().value(),
+                        "job_type",
+                        job.kind().label(),
+                        "worker_id",
+                        job.worker())
                 .increment();
     }
 
@@ -128,10 +136,7 @@ public final class SchedulerMetrics {
 
     /** Counts a poll that found no job. */
     public void notFound(String worker) {
-        Counter.builder(PREFIX + "jobs_not_found_total")
-                .tag("worker_id", worker)
-                .register(registry)
-                .increment();
+        registry.counter(PREFIX + "jobs_not_found_total", "worker_id", worker).increment();
     }
 
     /** Blocks of a tenant that could be merged now. */
@@ -170,10 +175,7 @@ public final class SchedulerMetrics {
     }
 
     private void count(String name, TenantId tenant, JobKind kind) {
-        Counter.builder(PREFIX + name)
-                .tag("tenant", tenant.value())
-                .tag("job_type", kind.label())
-                .register(registry)
+        registry.counter(PREFIX + name, "tenant", tenant.value(), "job_type", kind.label())
                 .increment();
     }
 

@@ -1,11 +1,15 @@
 package io.tempo.core.metrics;
 
+import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.Timer;
 
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.stream.IntStream;
 
-/** Buckets of durations. Without them a timer has no {@code _bucket} series on the page. */
+/**
+ * Buckets of durations and sizes. Without them a meter has no {@code _bucket} series on the page.
+ */
 public final class Histograms {
 
     private static final Duration[] USUAL =
@@ -23,5 +27,18 @@ public final class Histograms {
         return Arrays.stream(bounds)
                 .mapToObj(bound -> Duration.ofNanos(Math.round(bound * 1e9)))
                 .toArray(Duration[]::new);
+    }
+
+    /** Upper bounds that begin with {@code first}, each twice the one before. */
+    public static Duration[] doubling(Duration first, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(k -> first.multipliedBy(1L << k))
+                .toArray(Duration[]::new);
+    }
+
+    /** A summary of bytes with buckets that double from 1 MiB to 512 MiB. */
+    public static DistributionSummary.Builder blockSizes(String name) {
+        double[] bounds = IntStream.range(20, 30).mapToDouble(k -> 1 << k).toArray();
+        return DistributionSummary.builder(name).serviceLevelObjectives(bounds);
     }
 }

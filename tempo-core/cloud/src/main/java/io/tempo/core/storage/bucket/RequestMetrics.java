@@ -26,7 +26,7 @@ public final class RequestMetrics {
 
     /** Reads that were asked again because their answers took long. */
     Counter hedged() {
-        return Counter.builder("tempodb_backend_hedged_roundtrips").register(registry);
+        return registry.counter("tempodb_backend_hedged_roundtrips");
     }
 
     /**

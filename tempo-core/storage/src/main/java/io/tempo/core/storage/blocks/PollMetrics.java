@@ -66,7 +66,7 @@ final class PollMetrics {
     }
 
     private Counter counter(String name, TenantId tenant) {
-        return Counter.builder(name).tag("tenant", tenant.value()).register(registry);
+        return registry.counter(name, "tenant", tenant.value());
     }
 
     private OfTenant of(TenantId tenant) {
