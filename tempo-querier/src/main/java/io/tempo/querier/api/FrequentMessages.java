@@ -1,7 +1,5 @@
 package io.tempo.querier.api;
 
-import com.google.protobuf.Message;
-
 import com.google.protobuf.MessageOrBuilder;
 
 import io.opentelemetry.proto.common.v1.AnyValue;
@@ -16,6 +14,7 @@ import io.tempo.core.tempopb.TraceSearchMetadata;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 
 /**
  * Writes the messages that answers have thousands of, as {@link ProtoJson} would, without asking
@@ -69,15 +68,7 @@ final class FrequentMessages {
             }
             out.append(']');
         }
-        if (series.getExemplarsCount() > 0) {
-            name(out, empty, "exemplars");
-            out.append('[');
-            for (int i = 0; i < series.getExemplarsCount(); i++) {
-                separate(out, i);
-                ProtoJson.anyMessage(out, series.getExemplars(i));
-            }
-            out.append(']');
-        }
+        list(out, empty, "exemplars", series.getExemplarsList(), ProtoJson::anyMessage);
         out.append('}');
     }
 
@@ -93,15 +84,7 @@ final class FrequentMessages {
             name(out, empty, "spanSet");
             spanSet(out, trace.getSpanSet());
         }
-        if (trace.getSpanSetsCount() > 0) {
-            name(out, empty, "spanSets");
-            out.append('[');
-            for (int i = 0; i < trace.getSpanSetsCount(); i++) {
-                separate(out, i);
-                spanSet(out, trace.getSpanSets(i));
-            }
-            out.append(']');
-        }
+        list(out, empty, "spanSets", trace.getSpanSetsList(), FrequentMessages::spanSet);
         if (trace.getServiceStatsCount() > 0) {
             name(out, empty, "serviceStats");
             services(out, trace.getServiceStatsMap());
@@ -111,21 +94,25 @@ final class FrequentMessages {
             ProtoJson.anyMessage(out, trace.getCause());
         }
         unsigned(out, empty, "durationNanos", trace.getDurationNanos());
-        messages(out, empty, "otherErrors", trace.getOtherErrorsList());
+        list(out, empty, "otherErrors", trace.getOtherErrorsList(), ProtoJson::anyMessage);
         small(out, empty, "otherErrorCount", trace.getOtherErrorCount());
         small(out, empty, "rootStatusCode", trace.getRootStatusCode());
-        messages(out, empty, "calls", trace.getCallsList());
+        list(out, empty, "calls", trace.getCallsList(), ProtoJson::anyMessage);
         out.append('}');
     }
 
-    private static void messages(
-            StringBuilder out, int empty, String name, List<? extends Message> messages) {
-        if (!messages.isEmpty()) {
+    private static <T> void list(
+            StringBuilder out,
+            int empty,
+            String name,
+            List<T> items,
+            BiConsumer<StringBuilder, T> writer) {
+        if (!items.isEmpty()) {
             name(out, empty, name);
             out.append('[');
-            for (int i = 0; i < messages.size(); i++) {
+            for (int i = 0; i < items.size(); i++) {
                 separate(out, i);
-                ProtoJson.anyMessage(out, messages.get(i));
+                writer.accept(out, items.get(i));
             }
             out.append(']');
         }
@@ -149,15 +136,7 @@ final class FrequentMessages {
     private static void spanSet(StringBuilder out, SpanSet set) {
         out.append('{');
         int empty = out.length();
-        if (set.getSpansCount() > 0) {
-            name(out, empty, "spans");
-            out.append('[');
-            for (int i = 0; i < set.getSpansCount(); i++) {
-                separate(out, i);
-                span(out, set.getSpans(i));
-            }
-            out.append(']');
-        }
+        list(out, empty, "spans", set.getSpansList(), FrequentMessages::span);
         small(out, empty, "matched", set.getMatched());
         attributes(out, empty, "attributes", set.getAttributesList());
         out.append('}');
