@@ -1,6 +1,7 @@
 package io.tempo.core.traceql.engine;
 
 import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.StaticOperations;
 
 /**
  * What operators mean at run time (specification 4.2 to 4.5): nothing converts, what cannot be
@@ -126,40 +127,12 @@ final class Operators {
         if (!Type.isNumeric(left.type) || !Type.isNumeric(right.type)) {
             out.setBool(false);
         } else if (left.type == Type.INT && right.type == Type.INT) {
-            out.setInt(calculate(operator, left.bits, right.bits));
+            if (right.bits == 0 && (operator == Operator.DIVIDE || operator == Operator.MODULO)) {
+                throw new TraceQlEvaluationException("integer division by zero");
+            }
+            out.setInt(StaticOperations.integerArithmetic(operator, left.bits, right.bits));
         } else {
-            out.setFloat(calculate(operator, left.number(), right.number()));
+            out.setFloat(StaticOperations.ofDoubles(operator, left.number(), right.number()));
         }
-    }
-
-    private static long calculate(Operator operator, long a, long b) {
-        return switch (operator) {
-            case ADD -> a + b;
-            case SUBTRACT -> a - b;
-            case MULTIPLY -> a * b;
-            case DIVIDE -> a / nonZero(b);
-            case MODULO -> a % nonZero(b);
-            case POWER -> (long) Math.pow(a, b);
-            default -> throw new IllegalArgumentException("not arithmetic: " + operator);
-        };
-    }
-
-    private static double calculate(Operator operator, double a, double b) {
-        return switch (operator) {
-            case ADD -> a + b;
-            case SUBTRACT -> a - b;
-            case MULTIPLY -> a * b;
-            case DIVIDE -> a / b;
-            case MODULO -> a % b;
-            case POWER -> Math.pow(a, b);
-            default -> throw new IllegalArgumentException("not arithmetic: " + operator);
-        };
-    }
-
-    private static long nonZero(long divisor) {
-        if (divisor == 0) {
-            throw new TraceQlEvaluationException("integer division by zero");
-        }
-        return divisor;
     }
 }

@@ -2,6 +2,7 @@ package io.tempo.core.traceql.metrics;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.StaticOperations;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -46,13 +47,9 @@ final class SeriesMath {
 
     /** NaN where an operand is missing or a divisor is 0. */
     private static double calculate(Operator operator, double left, double right) {
-        return switch (operator) {
-            case ADD -> left + right;
-            case SUBTRACT -> left - right;
-            case MULTIPLY -> left * right;
-            case DIVIDE -> right == 0 ? Double.NaN : left / right;
-            default -> throw new IllegalStateException(operator.symbol() + " between series");
-        };
+        return operator == Operator.DIVIDE && right == 0
+                ? Double.NaN
+                : StaticOperations.ofDoubles(operator, left, right);
     }
 
     /**
