@@ -22,6 +22,7 @@ import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
 import io.tempo.core.traceql.SpansetExpression.WrappedPipeline;
 
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Writes trees as text that parses to an equal tree. The text of attributes, expressions and stages
@@ -49,51 +50,41 @@ final class CanonicalText {
     }
 
     static String of(QueryBody body) {
-        CanonicalText t = new CanonicalText();
-        t.body(body);
-        return t.out.toString();
+        return written(t -> t.body(body));
     }
 
     static String of(Stage stage) {
-        CanonicalText t = new CanonicalText();
-        t.stage(stage);
-        return t.out.toString();
+        return written(t -> t.stage(stage));
     }
 
     static String of(ScalarExpression expression) {
-        CanonicalText t = new CanonicalText();
-        t.scalar(expression);
-        return t.out.toString();
+        return written(t -> t.scalar(expression));
     }
 
     static String of(FieldExpression expression) {
-        CanonicalText t = new CanonicalText();
-        t.field(expression);
-        return t.out.toString();
+        return written(t -> t.field(expression));
     }
 
     static String of(MetricsExpression expression) {
-        CanonicalText t = new CanonicalText();
-        t.metrics(expression);
-        return t.out.toString();
+        return written(t -> t.metrics(expression));
     }
 
     static String of(MetricsFunction function) {
-        CanonicalText t = new CanonicalText();
-        t.function(function);
-        return t.out.toString();
+        return written(t -> t.function(function));
     }
 
     static String of(PostStage stage) {
-        CanonicalText t = new CanonicalText();
-        t.postStage(stage);
-        return t.out.toString();
+        return written(t -> t.postStage(stage));
     }
 
     static String of(Static value) {
-        CanonicalText t = new CanonicalText();
-        t.value(value);
-        return t.out.toString();
+        return written(t -> t.value(value));
+    }
+
+    private static String written(Consumer<CanonicalText> writer) {
+        CanonicalText text = new CanonicalText();
+        writer.accept(text);
+        return text.out.toString();
     }
 
     private void body(QueryBody body) {
@@ -362,15 +353,7 @@ final class CanonicalText {
             out.append(name);
             return;
         }
-        out.append('"');
-        for (int i = 0; i < name.length(); i++) {
-            char c = name.charAt(i);
-            if (c == '"' || c == '\\') {
-                out.append('\\');
-            }
-            out.append(c);
-        }
-        out.append('"');
+        out.append('"').append(name.replace("\\", "\\\\").replace("\"", "\\\"")).append('"');
     }
 
     private static boolean mustBeQuoted(Attribute attribute) {
