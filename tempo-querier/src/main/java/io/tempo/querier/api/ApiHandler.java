@@ -41,8 +41,7 @@ final class ApiHandler {
 
     /** Answers a request of some tenants; may block. */
     interface Endpoint {
-        HttpResponse serve(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-                throws Exception;
+        HttpResponse serve(ApiCall call) throws Exception;
     }
 
     ApiHandler(Executor threads, QueryTenants tenants, UrlDenyList denied) {
@@ -85,7 +84,7 @@ final class ApiHandler {
         try {
             List<TenantId> of = tenants.resolve(ctx);
             denied.check(request.path());
-            return endpoint.serve(ctx, request, of);
+            return endpoint.serve(new ApiCall(ctx, request, of));
         } catch (Exception | Error e) {
             Failure failure = Failure.of(e);
             if (failure.isInternal()) {

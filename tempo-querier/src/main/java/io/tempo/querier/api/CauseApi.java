@@ -1,13 +1,10 @@
 package io.tempo.querier.api;
 
 import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
-import com.linecorp.armeria.server.ServiceRequestContext;
 
-import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.search.TraceDetails;
@@ -15,7 +12,6 @@ import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
-import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.TraceAnswer;
 import io.tempo.querier.frontend.TraceColumns;
 
@@ -49,11 +45,9 @@ final class CauseApi {
     }
 
     /** {@code GET /api/v2/traces/{id}/cause}. */
-    HttpResponse ofStored(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        String id = ctx.pathParam("traceID");
-        TraceAnswer answer =
-                traces.inMemory(id, new Parameters(ctx.queryParams()), Caller.of(ctx, tenants));
+    HttpResponse ofStored(ApiCall call) throws Exception {
+        String id = call.ctx().pathParam("traceID");
+        TraceAnswer answer = traces.inMemory(id, call.parameters(), call.caller());
         List<String> missing = new ArrayList<>(answer.unreadable());
         if (answer.tooLarge()) {
             missing.add("the trace is too large for memory: only its oldest spans were examined");
@@ -62,24 +56,25 @@ final class CauseApi {
             throw new ApiException(
                     HttpStatus.NOT_FOUND, "there is no trace " + Parameters.quoted(id));
         }
-        return ResponseFormat.of(request.headers())
+        return call.format()
                 .response(TraceColumns.detailsOf(answer.trace().toByteArray()).toProto(), missing);
     }
 
     /** {@code POST /api/v2/traces/cause}, with a trace in OTLP as JSON or protobuf. */
-    HttpResponse ofSent(ServiceRequestContext ctx, HttpRequest request) throws ApiException {
-        if (request.method() != HttpMethod.POST) {
+    HttpResponse ofSent(ApiCall call) throws ApiException {
+        if (call.request().method() != HttpMethod.POST) {
             return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
         }
-        MediaType type = request.contentType();
-        try (RequestBody body = RequestBody.collect(ctx, request, bodies, maxBodyBytes).join()) {
+        MediaType type = call.request().contentType();
+        try (RequestBody body =
+                RequestBody.collect(call.ctx(), call.request(), bodies, maxBodyBytes).join()) {
             body.acquire(DECODING_FACTOR * body.length());
             TraceDetails details =
                     TraceColumns.detailsOf(
                             type != null && type.isProtobuf()
                                     ? Arrays.copyOf(body.bytes(), body.length())
                                     : OtlpJson.toProtobuf(body.bytes(), 0, body.length()));
-            return ResponseFormat.of(request.headers()).response(details.toProto());
+            return call.format().response(details.toProto());
         } catch (OtlpException e) {
             throw ApiException.badRequest("expected a trace in OTLP: " + e.getMessage());
         } catch (RequestException e) {

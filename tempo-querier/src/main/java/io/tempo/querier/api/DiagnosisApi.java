@@ -1,12 +1,10 @@
 package io.tempo.querier.api;
 
 import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.common.QueryParamsBuilder;
-import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
@@ -47,20 +45,17 @@ final class DiagnosisApi {
         this.clock = clock;
     }
 
-    HttpResponse errors(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        return response(errors(new Parameters(ctx.queryParams()), Caller.of(ctx, tenants)));
+    HttpResponse errors(ApiCall call) throws Exception {
+        return response(errors(call.parameters(), call.caller()));
     }
 
-    HttpResponse impact(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        Parameters parameters = new Parameters(ctx.queryParams());
-        return response(impact(ctx.pathParam("group"), parameters, Caller.of(ctx, tenants)));
+    HttpResponse impact(ApiCall call) throws Exception {
+        Parameters parameters = call.parameters();
+        return response(impact(call.ctx().pathParam("group"), parameters, call.caller()));
     }
 
-    HttpResponse changes(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        return response(changes(new Parameters(ctx.queryParams()), Caller.of(ctx, tenants)));
+    HttpResponse changes(ApiCall call) throws Exception {
+        return response(changes(call.parameters(), call.caller()));
     }
 
     ErrorReport errors(Parameters parameters, Caller caller)

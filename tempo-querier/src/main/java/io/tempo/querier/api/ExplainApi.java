@@ -1,15 +1,11 @@
 package io.tempo.querier.api;
 
-import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.config.QueryFrontendConfig;
-import io.tempo.core.model.TenantId;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.querier.frontend.Caller;
 
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -29,10 +25,8 @@ final class ExplainApi {
         this.config = config;
     }
 
-    HttpResponse explain(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        return explained(new Parameters(ctx.queryParams()), Caller.of(ctx, tenants))
-                .report(ResponseFormat.of(request.headers()));
+    HttpResponse explain(ApiCall call) throws Exception {
+        return explained(call.parameters(), call.caller()).report(call.format());
     }
 
     private Explained<?> explained(Parameters parameters, Caller caller)

@@ -1,6 +1,5 @@
 package io.tempo.querier.api;
 
-import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpMethod;
@@ -15,13 +14,11 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.PlainText;
-import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.api.mcp.McpServer;
+import io.tempo.querier.frontend.Caller;
 
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
@@ -47,20 +44,21 @@ final class McpApi implements AutoCloseable {
         this.server = new McpServer<>(tools.all(), cause -> Failure.of(cause).message());
     }
 
-    HttpResponse serve(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        String owner = tenants.stream().map(TenantId::value).collect(Collectors.joining("|"));
-        String session = request.headers().get(SESSION, "");
-        if (request.method() != HttpMethod.GET && request.method() != HttpMethod.DELETE) {
+    HttpResponse serve(ApiCall call) throws Exception {
+        String owner =
+                call.tenants().stream().map(TenantId::value).collect(Collectors.joining("|"));
+        String session = call.request().headers().get(SESSION, "");
+        if (call.request().method() != HttpMethod.GET
+                && call.request().method() != HttpMethod.DELETE) {
             // Some clients take it for a failure if they are answered before all is sent.
-            Optional<String> message = body(ctx, request);
+            Optional<String> message = call.body(MAX_MESSAGE_BYTES);
             if (message.isEmpty()) {
                 return PlainText.of(
                         HttpStatus.REQUEST_ENTITY_TOO_LARGE,
                         "the request has more than " + MAX_MESSAGE_BYTES + " bytes");
             }
-            return request.method() == HttpMethod.POST
-                    ? post(request, message.get(), session, owner, Caller.of(ctx, tenants))
+            return call.request().method() == HttpMethod.POST
+                    ? post(call.request(), message.get(), session, owner, call.caller())
                     : PlainText.of(HttpStatus.NOT_FOUND, "expected POST, GET or DELETE");
         }
         try {
@@ -68,8 +66,8 @@ final class McpApi implements AutoCloseable {
         } catch (McpServer.UnknownSessionException e) {
             return unknownSession(session, e);
         }
-        if (request.method() == HttpMethod.GET) {
-            return stream(ctx, session);
+        if (call.request().method() == HttpMethod.GET) {
+            return stream(call.ctx(), session);
         }
         server.end(session);
         HttpResponseWriter stream = streams.remove(session);
@@ -77,19 +75,6 @@ final class McpApi implements AutoCloseable {
             stream.close();
         }
         return HttpResponse.of(HttpStatus.OK);
-    }
-
-    /** What was sent; empty if it is too large. */
-    private static Optional<String> body(ServiceRequestContext ctx, HttpRequest request) {
-        ctx.setMaxRequestLength(MAX_MESSAGE_BYTES);
-        try {
-            return Optional.of(request.aggregate().join().contentUtf8());
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof ContentTooLargeException) {
-                return Optional.empty();
-            }
-            throw e;
-        }
     }
 
     private HttpResponse post(

@@ -2,9 +2,7 @@ package io.tempo.querier.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.Message;
-import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.GoDuration;
@@ -48,20 +46,18 @@ final class MetricsApi {
     }
 
     /** Always answers in JSON, whatever is accepted, as clients expect. */
-    HttpResponse range(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        Parameters parameters = new Parameters(ctx.queryParams());
-        Caller caller = Caller.of(ctx, tenants);
+    HttpResponse range(ApiCall call) throws Exception {
+        Parameters parameters = call.parameters();
+        Caller caller = call.caller();
         return parameters.bool(Explained.PARAMETER, false)
                 ? explainedRange(parameters, caller).response(ResponseFormat.JSON)
                 : json(range(parameters, caller, PartialAnswers.unwanted()));
     }
 
     /** Always answers in JSON, whatever is accepted, as clients expect. */
-    HttpResponse instant(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        Parameters parameters = new Parameters(ctx.queryParams());
-        Caller caller = Caller.of(ctx, tenants);
+    HttpResponse instant(ApiCall call) throws Exception {
+        Parameters parameters = call.parameters();
+        Caller caller = call.caller();
         return parameters.bool(Explained.PARAMETER, false)
                 ? explainedInstant(parameters, caller).response(ResponseFormat.JSON)
                 : json(instant(parameters, caller, PartialAnswers.unwanted()));

@@ -7,8 +7,8 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.encoding.EncodingService;
 import com.linecorp.armeria.server.grpc.GrpcService;
 import com.linecorp.armeria.server.grpc.GrpcServiceBuilder;
-import io.grpc.ServerServiceDefinition;
 
+import io.grpc.ServerServiceDefinition;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
@@ -99,7 +99,7 @@ public final class QueryApi implements AutoCloseable {
                 Access.READ.apply((ctx, request) -> PlainText.of(HttpStatus.OK, "echo\n")));
         add(server, api + "/traces/{traceID}", traces::v1);
         add(server, api + "/v2/traces/diff", differences::diff);
-        HttpService ofSent = handler.service((ctx, request, _) -> causes.ofSent(ctx, request));
+        HttpService ofSent = handler.service(causes::ofSent);
         server.service(api + "/v2/traces/cause", new OwnLengthLimit(Access.READ.apply(ofSent)));
         add(server, api + "/v2/traces/{traceID}", traces::v2);
         add(server, api + "/v2/traces/{traceID}/cause", causes::ofStored);

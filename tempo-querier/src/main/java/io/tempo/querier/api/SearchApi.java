@@ -1,8 +1,6 @@
 package io.tempo.querier.api;
 
-import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
@@ -46,11 +44,10 @@ final class SearchApi {
         this.clock = clock;
     }
 
-    HttpResponse search(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        Parameters parameters = new Parameters(ctx.queryParams());
-        Caller caller = Caller.of(ctx, tenants);
-        ResponseFormat format = ResponseFormat.of(request.headers());
+    HttpResponse search(ApiCall call) throws Exception {
+        Parameters parameters = call.parameters();
+        Caller caller = call.caller();
+        ResponseFormat format = call.format();
         if (parameters.bool(Explained.PARAMETER, false)) {
             return explained(parameters, caller).response(format);
         }

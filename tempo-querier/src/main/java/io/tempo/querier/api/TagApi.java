@@ -1,8 +1,6 @@
 package io.tempo.querier.api;
 
-import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.AttributeScope;
@@ -64,24 +62,14 @@ final class TagApi {
 
     // ---- names ----
 
-    HttpResponse namesV1(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        return ResponseFormat.of(request.headers())
-                .response(
-                        namesV1(
-                                new Parameters(ctx.queryParams()),
-                                Caller.of(ctx, tenants),
-                                PartialAnswers.unwanted()));
+    HttpResponse namesV1(ApiCall call) throws Exception {
+        return call.format()
+                .response(namesV1(call.parameters(), call.caller(), PartialAnswers.unwanted()));
     }
 
-    HttpResponse namesV2(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        return ResponseFormat.of(request.headers())
-                .response(
-                        namesV2(
-                                new Parameters(ctx.queryParams()),
-                                Caller.of(ctx, tenants),
-                                PartialAnswers.unwanted()));
+    HttpResponse namesV2(ApiCall call) throws Exception {
+        return call.format()
+                .response(namesV2(call.parameters(), call.caller(), PartialAnswers.unwanted()));
     }
 
     /** Names, in one list. */
@@ -189,28 +177,26 @@ final class TagApi {
 
     // ---- values ----
 
-    HttpResponse valuesV1(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        return ResponseFormat.of(request.headers())
+    HttpResponse valuesV1(ApiCall call) throws Exception {
+        return call.format()
                 .response(
                         valuesV1(
-                                ctx.pathParam("tagName"),
-                                new Parameters(ctx.queryParams()),
-                                Caller.of(ctx, tenants),
+                                call.ctx().pathParam("tagName"),
+                                call.parameters(),
+                                call.caller(),
                                 PartialAnswers.unwanted()));
     }
 
-    HttpResponse valuesV2(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
+    HttpResponse valuesV2(ApiCall call) throws Exception {
         Reply<SearchTagValuesV2Response> reply =
                 valuesV2(
-                        ctx.pathParam("tagName"),
-                        new Parameters(ctx.queryParams()),
-                        Caller.of(ctx, tenants),
+                        call.ctx().pathParam("tagName"),
+                        call.parameters(),
+                        call.caller(),
                         PartialAnswers.unwanted());
-        return LlmFormat.isAskedFor(request.headers())
+        return LlmFormat.isAskedFor(call.request().headers())
                 ? LlmFormat.response(LlmFormat.tagValues(reply.message()), reply.unreadable())
-                : ResponseFormat.of(request.headers()).response(reply);
+                : call.format().response(reply);
     }
 
     /** Values as text, of spans and resources together. */

@@ -3,15 +3,12 @@ package io.tempo.querier.api;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.common.QueryParamsBuilder;
-import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.config.QueryFrontendConfig;
-import io.tempo.core.model.TenantId;
 import io.tempo.core.tempopb.SearchTagsV2Scope;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.Scope;
@@ -89,11 +86,10 @@ final class TextApi {
         this.clock = clock;
     }
 
-    HttpResponse interpret(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws ApiException, InterruptedException {
-        Parameters parameters = new Parameters(ctx.queryParams());
+    HttpResponse interpret(ApiCall call) throws ApiException, InterruptedException {
+        Parameters parameters = call.parameters();
         Interpretation meant =
-                interpret(parameters.text("text").orElse(""), parameters, Caller.of(ctx, tenants));
+                interpret(parameters.text("text").orElse(""), parameters, call.caller());
         ObjectNode json = JsonNodeFactory.instance.objectNode().put("query", meant.query());
         meant.notes().forEach(json.putArray("notes")::add);
         meant.correction().ifPresent(query -> json.put("correction", query));
@@ -102,11 +98,9 @@ final class TextApi {
         return HttpResponse.of(MediaType.JSON, json.toString());
     }
 
-    HttpResponse suggest(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws ApiException, InterruptedException {
-        Parameters parameters = new Parameters(ctx.queryParams());
-        Suggestions found =
-                suggest(parameters.text("q").orElse("{ }"), parameters, Caller.of(ctx, tenants));
+    HttpResponse suggest(ApiCall call) throws ApiException, InterruptedException {
+        Parameters parameters = call.parameters();
+        Suggestions found = suggest(parameters.text("q").orElse("{ }"), parameters, call.caller());
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         found.notes().forEach(json.putArray("notes")::add);
         ArrayNode suggestions = json.putArray("suggestions");

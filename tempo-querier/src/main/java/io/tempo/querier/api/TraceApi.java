@@ -1,7 +1,6 @@
 package io.tempo.querier.api;
 
 import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
@@ -71,11 +70,9 @@ final class TraceApi {
      * API version 1: 404 if nothing is found. The header {@link ResponseFormat#PARTIAL_HEADER}
      * reports missing data.
      */
-    HttpResponse v1(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        Caller caller = Caller.of(ctx, tenants);
-        TraceQuery query =
-                query(ctx.pathParam(ID), new Parameters(ctx.queryParams()), caller.tenants());
+    HttpResponse v1(ApiCall call) throws Exception {
+        Caller caller = call.caller();
+        TraceQuery query = query(call.ctx().pathParam(ID), call.parameters(), caller.tenants());
         TraceAnswer answer = find(caller, query, SpanFilter.ALL);
         if (answer.trace().getResourceSpansCount() == 0 && !answer.tooLarge()) {
             if (!answer.unreadable().isEmpty()) {
@@ -86,7 +83,7 @@ final class TraceApi {
             }
             return HttpResponse.of(ResponseHeaders.of(HttpStatus.NOT_FOUND));
         }
-        return respond(ctx, caller, query, SpanFilter.ALL, answer, TraceBody.Version.V1);
+        return respond(call.ctx(), caller, query, SpanFilter.ALL, answer, TraceBody.Version.V1);
     }
 
     /** What an answer lacks, for the header; spans that a filter has left out are not missing. */
@@ -110,24 +107,23 @@ final class TraceApi {
     }
 
     /** API version 2: always 200. The header and fields next to the trace report missing data. */
-    HttpResponse v2(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        Parameters parameters = new Parameters(ctx.queryParams());
-        Caller caller = Caller.of(ctx, tenants);
-        String id = ctx.pathParam(ID);
-        if (LlmFormat.isAskedFor(request.headers())) {
+    HttpResponse v2(ApiCall call) throws Exception {
+        Parameters parameters = call.parameters();
+        Caller caller = call.caller();
+        String id = call.ctx().pathParam(ID);
+        if (LlmFormat.isAskedFor(call.request().headers())) {
             TraceByIDResponse whole = v2(id, parameters, caller);
             return LlmFormat.response(LlmFormat.trace(whole), missing(whole));
         }
-        TraceQuery query = query(id, parameters, tenants);
+        TraceQuery query = query(id, parameters, call.tenants());
         Optional<TraceFilter> filter = TraceFilter.parse(parameters);
         if (filter.filter(TraceFilter::keepsRelatives).isPresent()) {
             TraceByIDResponse whole = v2(id, parameters, caller);
-            return ResponseFormat.of(request.headers()).response(whole, missing(whole));
+            return call.format().response(whole, missing(whole));
         }
         SpanFilter wanted = filter.map(TraceFilter::filter).orElse(SpanFilter.ALL);
         TraceAnswer answer = find(caller, query, wanted);
-        return respond(ctx, caller, query, wanted, answer, TraceBody.Version.V2);
+        return respond(call.ctx(), caller, query, wanted, answer, TraceBody.Version.V2);
     }
 
     private HttpResponse respond(
@@ -232,14 +228,12 @@ final class TraceApi {
     /**
      * All spans without their attributes, as columns; {@code max_bytes_per_trace} does not count.
      */
-    HttpResponse outline(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        Parameters parameters = new Parameters(ctx.queryParams());
-        TraceQuery query = query(ctx.pathParam(ID), parameters, tenants);
+    HttpResponse outline(ApiCall call) throws Exception {
+        Parameters parameters = call.parameters();
+        TraceQuery query = query(call.ctx().pathParam(ID), parameters, call.tenants());
         SpanFilter filter = TraceFilter.spans(parameters);
         TraceLookup.Outlined found =
-                frontend.outline(
-                        context(Caller.of(ctx, tenants), query), query, filter, MAX_OUTLINE);
+                frontend.outline(context(call.caller(), query), query, filter, MAX_OUTLINE);
         found.outline().placeSpansWithoutStart();
         List<String> missing = new ArrayList<>();
         if (found.isCut()) {
@@ -252,7 +246,7 @@ final class TraceApi {
         for (String unreadable : found.unreadable()) {
             missing.add(UNREADABLE + unreadable);
         }
-        ResponseFormat format = ResponseFormat.of(request.headers());
+        ResponseFormat format = call.format();
         return PieceWriter.response(
                 ResponseFormat.headers(format.type(), missing),
                 pieces -> {

@@ -3,29 +3,25 @@ package io.tempo.querier.api;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.common.QueryParamsBuilder;
-import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
-import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.tempopb.PartialStatus;
 import io.tempo.core.tempopb.Trace;
 import io.tempo.core.tempopb.TraceByIDResponse;
-import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.api.diff.TraceComparison;
+import io.tempo.querier.frontend.Caller;
 
 import java.util.List;
-import java.util.concurrent.CompletionException;
+import java.util.Optional;
 
 /** {@code /api/v2/traces/diff}: how two traces differ. */
 final class TraceDiffApi {
@@ -47,30 +43,23 @@ final class TraceDiffApi {
      */
     record Side(String role, String traceId, String start, String end) {}
 
-    HttpResponse diff(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants)
-            throws Exception {
-        if (request.method() != HttpMethod.POST) {
+    HttpResponse diff(ApiCall call) throws Exception {
+        if (call.request().method() != HttpMethod.POST) {
             return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
         }
-        ctx.setMaxRequestLength(MAX_REQUEST_BYTES);
-        String body;
-        try {
-            body = request.aggregate().join().contentUtf8();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof ContentTooLargeException) {
-                throw new ApiException(
-                        HttpStatus.REQUEST_ENTITY_TOO_LARGE,
-                        "the request has more than " + MAX_REQUEST_BYTES + " bytes");
-            }
-            throw e;
+        Optional<String> body = call.body(MAX_REQUEST_BYTES);
+        if (body.isEmpty()) {
+            throw new ApiException(
+                    HttpStatus.REQUEST_ENTITY_TOO_LARGE,
+                    "the request has more than " + MAX_REQUEST_BYTES + " bytes");
         }
-        JsonNode question = parse(body);
+        JsonNode question = parse(body.get());
         ObjectNode answer =
                 diff(
                         side(question, "base"),
                         side(question, "compare"),
                         format(question.path("format").asText()),
-                        Caller.of(ctx, tenants));
+                        call.caller());
         return ResponseFormat.JSON.response(HttpData.ofUtf8(answer.toString()), List.of());
     }
 

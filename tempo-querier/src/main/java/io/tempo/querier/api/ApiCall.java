@@ -1,0 +1,46 @@
+package io.tempo.querier.api;
+
+import com.linecorp.armeria.common.ContentTooLargeException;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.server.ServiceRequestContext;
+
+import io.tempo.core.model.TenantId;
+import io.tempo.querier.frontend.Caller;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+
+/**
+ * A request to the query API over HTTP.
+ *
+ * @param tenants whose data is asked for, sorted, each once
+ */
+record ApiCall(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants) {
+
+    Parameters parameters() {
+        return new Parameters(ctx.queryParams());
+    }
+
+    Caller caller() {
+        return Caller.of(ctx, tenants);
+    }
+
+    /** The format that the client accepts. */
+    ResponseFormat format() {
+        return ResponseFormat.of(request.headers());
+    }
+
+    /** Waits for the whole body; empty if it has more than {@code maxBytes}. */
+    Optional<String> body(long maxBytes) {
+        ctx.setMaxRequestLength(maxBytes);
+        try {
+            return Optional.of(request.aggregate().join().contentUtf8());
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof ContentTooLargeException) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+}
