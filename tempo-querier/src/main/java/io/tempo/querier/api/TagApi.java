@@ -23,6 +23,7 @@ import io.tempo.querier.frontend.Explanation;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.QueryContext;
 import io.tempo.querier.frontend.QueryFrontend;
+import io.tempo.querier.frontend.QueryFrontend.TagAnswer;
 import io.tempo.querier.frontend.QueryWork;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagNamesTask;
@@ -81,19 +82,12 @@ final class TagApi {
         if (scope.equals(INTRINSIC)) {
             return new Reply<>(namesV1(Map.of(), TagNames.INTRINSICS, limit).build(), List.of());
         }
-        Function<QueryFrontend.TagAnswer<TagNames>, SearchTagsResponse> message =
+        Function<TagAnswer<TagNames>, SearchTagsResponse> message =
                 found ->
                         namesV1(found.found().names(), List.of(), limit)
                                 .setMetrics(metrics(found.work()))
                                 .build();
-        var answer =
-                names(
-                        parameters,
-                        caller,
-                        scope,
-                        SpanFilter.ALL,
-                        soFar -> partial.changed(() -> message.apply(soFar.get())));
-        return new Reply<>(message.apply(answer), answer.work().unreadable());
+        return names(parameters, caller, scope, SpanFilter.ALL, message, partial);
     }
 
     private static SearchTagsResponse.Builder namesV1(
@@ -113,19 +107,12 @@ final class TagApi {
         if (scope.equals(INTRINSIC)) {
             return new Reply<>(namesV2(Map.of(), true).build(), List.of());
         }
-        Function<QueryFrontend.TagAnswer<TagNames>, SearchTagsV2Response> message =
+        Function<TagAnswer<TagNames>, SearchTagsV2Response> message =
                 found ->
                         namesV2(found.found().names(), scope.equals(NONE))
                                 .setMetrics(metrics(found.work()))
                                 .build();
-        var answer =
-                names(
-                        parameters,
-                        caller,
-                        scope,
-                        filter(parameters, caller),
-                        soFar -> partial.changed(() -> message.apply(soFar.get())));
-        return new Reply<>(message.apply(answer), answer.work().unreadable());
+        return names(parameters, caller, scope, filter(parameters, caller), message, partial);
     }
 
     private static SearchTagsV2Response.Builder namesV2(
@@ -150,29 +137,32 @@ final class TagApi {
         return response;
     }
 
-    private QueryFrontend.TagAnswer<TagNames> names(
+    private <M> Reply<M> names(
             Parameters parameters,
             Caller caller,
             String scope,
             SpanFilter filter,
-            PartialAnswers<QueryFrontend.TagAnswer<TagNames>> partial)
+            Function<TagAnswer<TagNames>, M> message,
+            PartialAnswers<M> partial)
             throws ApiException, InterruptedException {
         EnumSet<AttributeScope> scopes =
                 scope.equals(NONE)
                         ? EnumSet.allOf(AttributeScope.class)
                         : EnumSet.of(AttributeScope.valueOf(scope.toUpperCase(Locale.ROOT)));
         TimeWindow window = window(parameters, caller);
-        return frontend.tagNames(
-                query(caller, "tag names " + scope + ' ' + filter.text()),
-                new TagNamesTask(
-                        scopes,
-                        filter,
-                        limit(parameters),
-                        maxBytes(caller),
-                        window.startNanos(),
-                        window.endNanos(),
-                        parameters.usesIndex()),
-                partial);
+        var answer =
+                frontend.tagNames(
+                        query(caller, "tag names " + scope + ' ' + filter.text()),
+                        new TagNamesTask(
+                                scopes,
+                                filter,
+                                limit(parameters),
+                                maxBytes(caller),
+                                window.startNanos(),
+                                window.endNanos(),
+                                parameters.usesIndex()),
+                        soFar -> partial.changed(() -> message.apply(soFar.get())));
+        return new Reply<>(message.apply(answer), answer.work().unreadable());
     }
 
     // ---- values ----
@@ -206,20 +196,14 @@ final class TagApi {
             Caller caller,
             PartialAnswers<SearchTagValuesResponse> partial)
             throws ApiException, InterruptedException {
-        Function<QueryFrontend.TagAnswer<TagValues>, SearchTagValuesResponse> message =
+        Function<TagAnswer<TagValues>, SearchTagValuesResponse> message =
                 found ->
                         SearchTagValuesResponse.newBuilder()
                                 .addAllTagValues(found.found().texts())
                                 .setMetrics(metrics(found.work()))
                                 .build();
-        var answer =
-                values(
-                        parameters,
-                        caller,
-                        TagValues.unscopedField(tag),
-                        SpanFilter.ALL,
-                        soFar -> partial.changed(() -> message.apply(soFar.get())));
-        return new Reply<>(message.apply(answer), answer.work().unreadable());
+        return values(
+                parameters, caller, TagValues.unscopedField(tag), SpanFilter.ALL, message, partial);
     }
 
     /** Values with their types. */
@@ -236,17 +220,11 @@ final class TagApi {
             throw ApiException.badRequest(
                     "invalid tag name " + Parameters.quoted(tag) + ": " + e.getMessage());
         }
-        var answer =
-                values(
-                        parameters,
-                        caller,
-                        field,
-                        filter(parameters, caller),
-                        soFar -> partial.changed(() -> valuesV2(soFar.get())));
-        return new Reply<>(valuesV2(answer), answer.work().unreadable());
+        return values(
+                parameters, caller, field, filter(parameters, caller), TagApi::valuesV2, partial);
     }
 
-    private static SearchTagValuesV2Response valuesV2(QueryFrontend.TagAnswer<TagValues> found) {
+    private static SearchTagValuesV2Response valuesV2(TagAnswer<TagValues> found) {
         SearchTagValuesV2Response.Builder response = SearchTagValuesV2Response.newBuilder();
         for (TypedValue value : found.found().sorted()) {
             response.addTagValues(value.toProto());
@@ -254,26 +232,29 @@ final class TagApi {
         return response.setMetrics(metrics(found.work())).build();
     }
 
-    private QueryFrontend.TagAnswer<TagValues> values(
+    private <M> Reply<M> values(
             Parameters parameters,
             Caller caller,
             FieldExpression.Field field,
             SpanFilter filter,
-            PartialAnswers<QueryFrontend.TagAnswer<TagValues>> partial)
+            Function<TagAnswer<TagValues>, M> message,
+            PartialAnswers<M> partial)
             throws ApiException, InterruptedException {
         int limit = valueLimit(parameters);
         TimeWindow window = window(parameters, caller);
-        return frontend.tagValues(
-                query(caller, "tag values " + field.text() + ' ' + filter.text()),
-                new TagValuesTask(
-                        field,
-                        filter,
-                        limit,
-                        maxBytes(caller),
-                        window.startNanos(),
-                        window.endNanos(),
-                        parameters.usesIndex()),
-                partial);
+        var answer =
+                frontend.tagValues(
+                        query(caller, "tag values " + field.text() + ' ' + filter.text()),
+                        new TagValuesTask(
+                                field,
+                                filter,
+                                limit,
+                                maxBytes(caller),
+                                window.startNanos(),
+                                window.endNanos(),
+                                parameters.usesIndex()),
+                        soFar -> partial.changed(() -> message.apply(soFar.get())));
+        return new Reply<>(message.apply(answer), answer.work().unreadable());
     }
 
     // ---- what they share ----
