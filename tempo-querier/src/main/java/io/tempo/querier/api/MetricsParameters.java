@@ -2,7 +2,6 @@ package io.tempo.querier.api;
 
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.GoDuration;
-import io.tempo.core.model.PrometheusDuration;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 
@@ -77,7 +76,13 @@ record MetricsParameters(
         long start =
                 given.isPresent()
                         ? given.get()
-                        : Math.max(0, Math.min(end, nowNanos) - since(parameters).toNanos());
+                        : Math.max(
+                                0,
+                                Math.min(end, nowNanos)
+                                        - parameters
+                                                .since(Duration.ofNanos(MAX_TIME))
+                                                .orElse(DEFAULT_SINCE)
+                                                .toNanos());
         return of(
                 query.orElse(""),
                 start,
@@ -227,24 +232,6 @@ record MetricsParameters(
                         + ": expected unix seconds, unix nanoseconds or a time such as"
                         + " 2026-01-31T10:00:00Z, got "
                         + Parameters.quoted(got));
-    }
-
-    private static Duration since(Parameters parameters) throws ApiException {
-        Optional<String> text = parameters.text("since");
-        if (text.isEmpty()) {
-            return DEFAULT_SINCE;
-        }
-        try {
-            Duration since = PrometheusDuration.parse(text.get());
-            if (since.isPositive() && since.compareTo(Duration.ofNanos(MAX_TIME)) <= 0) {
-                return since;
-            }
-        } catch (IllegalArgumentException notADuration) {
-            // Said below.
-        }
-        throw ApiException.badRequest(
-                "invalid since: expected a duration such as 15m, 2h or 1d, got "
-                        + Parameters.quoted(text.get()));
     }
 
     private static long step(Parameters parameters) throws ApiException {

@@ -3,6 +3,7 @@ package io.tempo.querier.api;
 import com.linecorp.armeria.common.QueryParams;
 
 import io.tempo.core.model.GoDuration;
+import io.tempo.core.model.PrometheusDuration;
 
 import java.time.Duration;
 import java.util.Optional;
@@ -94,6 +95,23 @@ record Parameters(QueryParams params) {
         } catch (IllegalArgumentException e) {
             throw ApiException.badRequest("invalid " + name + ": " + printable(e.getMessage()));
         }
+    }
+
+    /** {@code since}: a positive duration in the syntax of Prometheus, at most {@code max}. */
+    Optional<Duration> since(Duration max) throws ApiException {
+        Optional<String> text = text("since");
+        if (text.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            Duration since = PrometheusDuration.parse(text.get());
+            if (since.isPositive() && since.compareTo(max) <= 0) {
+                return Optional.of(since);
+            }
+        } catch (IllegalArgumentException notADuration) {
+            // Reported below.
+        }
+        throw invalid("since", "expected a duration such as 15m, 2h or 1d", text.get());
     }
 
     private static ApiException invalid(String name, String expected, String got) {

@@ -1,10 +1,10 @@
 package io.tempo.querier.api;
 
 import io.tempo.core.model.GoDuration;
-import io.tempo.core.model.PrometheusDuration;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -36,9 +36,9 @@ record TimeWindow(long startSeconds, long endSeconds) {
             Parameters parameters, Instant now, Duration recent, Duration cutoff, Duration longest)
             throws ApiException {
         long latest = now.minus(cutoff).getEpochSecond();
-        Optional<String> since = parameters.text("since");
+        Optional<Duration> since = parameters.since(ChronoUnit.FOREVER.getDuration());
         if (since.isPresent()) {
-            return checked(latest - since(since.get()).toSeconds(), latest, longest);
+            return checked(latest - since.get().toSeconds(), latest, longest);
         }
         boolean hasStart = parameters.text("start").isPresent();
         boolean hasEnd = parameters.text("end").isPresent();
@@ -83,20 +83,6 @@ record TimeWindow(long startSeconds, long endSeconds) {
                             + " shorter one");
         }
         return new TimeWindow(Math.max(0, start), end);
-    }
-
-    private static Duration since(String text) throws ApiException {
-        try {
-            Duration since = PrometheusDuration.parse(text);
-            if (since.isPositive()) {
-                return since;
-            }
-        } catch (IllegalArgumentException notADuration) {
-            // Said below.
-        }
-        throw ApiException.badRequest(
-                "invalid since: expected a duration such as 15m, 2h or 1d, got "
-                        + Parameters.quoted(text));
     }
 
     /** First nanosecond. */
