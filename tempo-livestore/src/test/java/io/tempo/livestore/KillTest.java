@@ -15,6 +15,7 @@ import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.testing.ChildJvm;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.livestore.LiveStoreKit.SpanKey;
 
 import org.junit.jupiter.api.Order;
@@ -139,7 +140,7 @@ class KillTest {
                             1 << 24,
                             new ColumnCache(1 << 24));
             SimpleMeterRegistry registry = new SimpleMeterRegistry();
-            PollSettings polling = PollSettings.DEFAULTS;
+            PollSettings polling = TestBlocks.DEFAULT_POLLING;
             new BlockListPoller(backend, list, polling, tenant -> true, Clock.systemUTC(), registry)
                     .poll();
             LiveStoreSettings d = LiveStoreSettings.defaults(directory.resolve("wal"));

@@ -32,10 +32,10 @@ import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.TestSpans;
 
 import java.io.IOException;
@@ -109,7 +109,8 @@ final class Simulation {
                 new BlockStore(objects, 1 << 20, 1 << 20, new ColumnCache(1 << 20));
         final BlockList list = new BlockList(clock);
         final BlockListPoller poller =
-                new BlockListPoller(store, list, PollSettings.DEFAULTS, t -> true, clock, metrics);
+                new BlockListPoller(
+                        store, list, TestBlocks.DEFAULT_POLLING, t -> true, clock, metrics);
         final BlockRewriter rewriter =
                 new BlockRewriter(
                         store, config.storage().trace().block(), t -> List.of(), clock, metrics);

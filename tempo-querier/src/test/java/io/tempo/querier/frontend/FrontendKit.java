@@ -27,10 +27,10 @@ import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;
-import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.GoldenSpans;
 import io.tempo.core.testing.MemoryObjectStore;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.Traces;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
@@ -244,7 +244,7 @@ public final class FrontendKit {
         new BlockListPoller(
                         store,
                         blocks,
-                        PollSettings.DEFAULTS,
+                        TestBlocks.DEFAULT_POLLING,
                         tenant -> true,
                         Clock.systemUTC(),
                         new SimpleMeterRegistry())

@@ -21,6 +21,7 @@ import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.MemoryObjectStore;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.Querier;
 
 import java.io.ByteArrayOutputStream;
@@ -129,8 +130,7 @@ final class IndexKit {
             readers.add(store.open(input));
         }
         BlockSpec spec =
-                spec(BlockVersion.VPARQUET5)
-                        .withRowGroupBytes(100_000)
+                TestBlocks.withRowGroupBytes(spec(BlockVersion.VPARQUET5), 100_000)
                         .withLineage(BlockLineage.of(inputs, Instant.EPOCH, Duration.ZERO));
         BlockMeta merged = new BlockMerger(spec, dropped, store::create).merge(readers).meta();
         live.removeAll(inputs);

@@ -17,6 +17,7 @@ import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
@@ -161,7 +162,9 @@ final class IndexProperties {
                                         ? BlockVersion.VPARQUET4
                                         : BlockVersion.VPARQUET5);
                 boolean isCut = random.nextInt(3) == 0;
-                kit.write(spans, isCut ? spec.withRowGroupBytes(large ? 100_000 : 2000) : spec);
+                kit.write(
+                        spans,
+                        isCut ? TestBlocks.withRowGroupBytes(spec, large ? 100_000 : 2000) : spec);
             }
         }
         if (random.nextBoolean()) {

@@ -16,6 +16,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TypedValue;
 import io.tempo.core.testing.Seeds;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
@@ -262,7 +263,7 @@ final class IndexedQueriesTest {
         BlockMeta cut =
                 kit.write(
                         spans(0, START, SPANS).columns(),
-                        kit.spec(BlockVersion.VPARQUET5).withRowGroupBytes(20_000));
+                        TestBlocks.withRowGroupBytes(kit.spec(BlockVersion.VPARQUET5), 20_000));
         kit.write(spans(1, START, 10).columns());
         kit.indexAll();
         BlockMeta lost = kit.write(spans(2, START, 10).columns());

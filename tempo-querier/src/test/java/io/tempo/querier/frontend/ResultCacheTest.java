@@ -6,9 +6,9 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockListPoller;
-import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.Seeds;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
@@ -275,7 +275,7 @@ final class ResultCacheTest {
         new BlockListPoller(
                         kit.store,
                         kit.blocks,
-                        PollSettings.DEFAULTS,
+                        TestBlocks.DEFAULT_POLLING,
                         tenant -> true,
                         yesterday,
                         new SimpleMeterRegistry())

@@ -8,6 +8,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.Seeds;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.querier.job.SearchTask;
 
@@ -142,7 +143,7 @@ final class SearchPagesTest {
             BlockMeta meta =
                     kit.write(
                             block.columns(),
-                            kit.spec(BlockVersion.VPARQUET5).withRowGroupBytes(20_000));
+                            TestBlocks.withRowGroupBytes(kit.spec(BlockVersion.VPARQUET5), 20_000));
             if (random.nextInt(4) > 0) {
                 kit.index(meta, IndexKit.MEMORY_BYTES);
             }

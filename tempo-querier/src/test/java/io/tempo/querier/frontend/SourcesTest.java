@@ -15,11 +15,11 @@ import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.core.testing.Ownerships;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.job.StoredBlocks;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -37,7 +37,7 @@ class SourcesTest {
 
     private static final TenantId A = new TenantId("a");
     private static final TenantId B = new TenantId("b");
-    private static final Duration INTERVAL = PollSettings.DEFAULTS.interval();
+    private static final Duration INTERVAL = TestBlocks.DEFAULT_POLLING.interval();
 
     private final MutableClock clock = new MutableClock(Instant.parse("2026-01-01T00:00:00Z"));
     private final FaultyObjectStore objects = new FaultyObjectStore(new MemoryObjectStore(clock));
@@ -46,7 +46,7 @@ class SourcesTest {
             new BlockListPoller(
                     new BlockStore(objects, 1 << 20, 1 << 20, new ColumnCache(1 << 20)),
                     blocks,
-                    PollSettings.DEFAULTS,
+                    TestBlocks.DEFAULT_POLLING,
                     tenant -> true,
                     clock,
                     new SimpleMeterRegistry());

@@ -120,28 +120,6 @@ public record BlockSpec(
                 lineage);
     }
 
-    /** The same with another size of row groups. */
-    public BlockSpec withRowGroupBytes(long bytes) {
-        return new BlockSpec(
-                blockId,
-                tenantId,
-                version,
-                dedicatedColumns,
-                bloomFalsePositive,
-                bloomShardBytes,
-                bytes,
-                compactionLevel,
-                earliest,
-                latest,
-                earliestEnd,
-                lineage);
-    }
-
-    /** The same with bounds for the times in its meta. */
-    public BlockSpec withTimeBounds(Instant newEarliest, Instant newLatest) {
-        return withTimeBounds(newEarliest, newLatest, earliestEnd);
-    }
-
     /**
      * The same for spans that were received from one moment to another. Whatever times they state,
      * the block lies before the last one. Spans of long ago keep their start, so that they are
@@ -151,12 +129,6 @@ public record BlockSpec(
      * @param slack how much clocks may differ
      */
     public BlockSpec withArrivals(Instant first, Instant last, Duration slack) {
-        return withTimeBounds(
-                earliest, last.plus(slack), first.minus(slack).truncatedTo(ChronoUnit.SECONDS));
-    }
-
-    private BlockSpec withTimeBounds(
-            Instant newEarliest, Instant newLatest, Instant newEarliestEnd) {
         return new BlockSpec(
                 blockId,
                 tenantId,
@@ -166,9 +138,9 @@ public record BlockSpec(
                 bloomShardBytes,
                 rowGroupBytes,
                 compactionLevel,
-                newEarliest,
-                newLatest,
-                newEarliestEnd,
+                earliest,
+                last.plus(slack),
+                first.minus(slack).truncatedTo(ChronoUnit.SECONDS),
                 lineage);
     }
 

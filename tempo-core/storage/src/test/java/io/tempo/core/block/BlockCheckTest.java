@@ -7,6 +7,7 @@ import io.tempo.core.load.LoadShape;
 import io.tempo.core.parquet.FileSummary;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MemoryBlock;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.Traces;
 
 import org.junit.jupiter.api.Test;
@@ -129,7 +130,8 @@ class BlockCheckTest {
                                 GoldenTraces.requests().stream()
                                         .map(request -> request.toByteArray())
                                         .toArray(byte[][]::new)),
-                        BlockSpec.of(UUID.randomUUID(), "t", version).withRowGroupBytes(100_000),
+                        TestBlocks.withRowGroupBytes(
+                                BlockSpec.of(UUID.randomUUID(), "t", version), 100_000),
                         block);
         assertThat(meta.totalRecords()).isGreaterThan(2);
         return block;

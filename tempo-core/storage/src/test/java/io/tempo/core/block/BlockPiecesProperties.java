@@ -11,6 +11,7 @@ import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.PhysicalType;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.RandomTraces;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.Traces;
 
 import net.jqwik.api.Example;
@@ -46,8 +47,8 @@ class BlockPiecesProperties {
         BlockVersion version =
                 random.nextBoolean() ? BlockVersion.VPARQUET5 : BlockVersion.VPARQUET4;
         BlockSpec spec =
-                BlockSpec.of(new UUID(3, 4), "t", version)
-                        .withRowGroupBytes(200L << random.nextInt(14));
+                TestBlocks.withRowGroupBytes(
+                        BlockSpec.of(new UUID(3, 4), "t", version), 200L << random.nextInt(14));
         MemoryBlock one = new MemoryBlock();
         BlockMeta expected = BlockWriter.write(whole.columns, whole.layout, spec, one);
 

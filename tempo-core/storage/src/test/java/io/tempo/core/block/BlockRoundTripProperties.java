@@ -18,6 +18,7 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.RandomTraces;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.Traces;
 
 import net.jqwik.api.ForAll;
@@ -74,9 +75,9 @@ class BlockRoundTripProperties {
         SpanColumns columns = Traces.columns(requests);
         MemoryBlock block = new MemoryBlock();
         BlockSpec spec =
-                BlockSpec.of(new UUID(3, 4), "t", version)
-                        .withDedicatedColumns(dedicated)
-                        .withRowGroupBytes(random.nextBoolean() ? 700 : 1_000_000);
+                TestBlocks.withRowGroupBytes(
+                        BlockSpec.of(new UUID(3, 4), "t", version).withDedicatedColumns(dedicated),
+                        random.nextBoolean() ? 700 : 1_000_000);
         BlockMeta meta = BlockWriter.write(columns, spec, block);
 
         TraceLayout layout = TraceLayout.of(columns);

@@ -15,6 +15,7 @@ import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.PhysicalType;
 import io.tempo.core.testing.MemoryBlock;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.TestSpans;
 
 import org.junit.jupiter.api.Test;
@@ -199,7 +200,8 @@ class BlockWriterTest {
         }
         // 23 for the trace, 31 + 7 for its resource, 6 for the scope, 45 + 8 + 7 for the span
         BlockMeta meta =
-                BlockWriter.write(spans.columns(), V5.withRowGroupBytes(3 * 127 - 1), block);
+                BlockWriter.write(
+                        spans.columns(), TestBlocks.withRowGroupBytes(V5, 3 * 127 - 1), block);
         assertThat(meta.totalRecords()).isEqualTo(4);
         assertThat(meta.totalObjects()).isEqualTo(10);
         ParquetFile file = ParquetFile.open(block.data(), meta.footerSize());
@@ -222,7 +224,8 @@ class BlockWriterTest {
         assertThat(meta.replicationFactor()).isEqualTo(1);
         Instant earliest = Instant.ofEpochSecond(150);
         Instant latest = Instant.ofEpochSecond(180);
-        BlockMeta bounded = BlockWriter.write(c, V5.withTimeBounds(earliest, latest), block);
+        BlockMeta bounded =
+                BlockWriter.write(c, TestBlocks.withTimeBounds(V5, earliest, latest), block);
         assertThat(bounded.startTime()).isEqualTo(earliest);
         assertThat(bounded.endTime()).isEqualTo(latest);
     }
@@ -288,7 +291,8 @@ class BlockWriterTest {
                     .event(i, "e", Map.of("k", "v"))
                     .end();
         }
-        BlockSpec spec = BlockSpec.of(new UUID(1, 2), "t", version).withRowGroupBytes(100_000);
+        BlockSpec spec =
+                TestBlocks.withRowGroupBytes(BlockSpec.of(new UUID(1, 2), "t", version), 100_000);
         BlockMeta meta = BlockWriter.write(spans.columns(), spec, block);
         Path file = folder.resolve("data.parquet");
         Files.write(file, block.object("data.parquet"));

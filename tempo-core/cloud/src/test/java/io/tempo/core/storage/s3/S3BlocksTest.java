@@ -15,11 +15,11 @@ import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;
-import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.testing.RandomTraces;
 import io.tempo.core.testing.S3Faults;
 import io.tempo.core.testing.S3Faults.Fate;
 import io.tempo.core.testing.S3TestServer;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.Traces;
 
 import org.junit.jupiter.api.Test;
@@ -107,7 +107,7 @@ class S3BlocksTest {
         return new BlockListPoller(
                 store,
                 list,
-                PollSettings.DEFAULTS,
+                TestBlocks.DEFAULT_POLLING,
                 tenant -> builds,
                 Clock.systemUTC(),
                 new SimpleMeterRegistry());

@@ -17,6 +17,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.MemoryObjectStore;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.core.traceql.metrics.MetricsPlan;
@@ -57,7 +58,7 @@ final class RolledUpBlocks {
     IndexFile add(SpanColumns columns, long rowGroupBytes, long memoryBytes) throws IOException {
         UUID id = new UUID(0, blocks.size() + 1L);
         BlockSpec spec = BlockSpec.of(id, TENANT.value(), BlockVersion.VPARQUET5);
-        try (BlockWriter block = store.create(spec.withRowGroupBytes(rowGroupBytes))) {
+        try (BlockWriter block = store.create(TestBlocks.withRowGroupBytes(spec, rowGroupBytes))) {
             block.add(new SortedTraces(columns, TraceLayout.of(columns)));
             blocks.add(block.finish());
         }

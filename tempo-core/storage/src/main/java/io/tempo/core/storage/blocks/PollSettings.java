@@ -30,20 +30,6 @@ public record PollSettings(
         boolean deleteEmptyTenants,
         Duration emptyTenantDeletionAge) {
 
-    /** As nothing is configured. */
-    public static final PollSettings DEFAULTS =
-            new PollSettings(
-                    Duration.ofMinutes(5),
-                    50,
-                    1,
-                    true,
-                    Duration.ZERO,
-                    Duration.ZERO,
-                    1,
-                    1,
-                    false,
-                    Duration.ofHours(12));
-
     public PollSettings {
         concurrency = Math.max(1, concurrency);
         tenantConcurrency = Math.max(1, tenantConcurrency);

@@ -29,6 +29,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.RandomTraces;
 import io.tempo.core.testing.TableContents;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.Traces;
 
 import net.jqwik.api.ForAll;
@@ -168,8 +169,9 @@ class BlockMergerProperties {
         BlockVersion version =
                 random.nextInt(4) == 0 ? BlockVersion.VPARQUET4 : BlockVersion.VPARQUET5;
         BlockSpec spec =
-                BlockSpec.of(new UUID(random.nextLong(), random.nextLong()), "t", version)
-                        .withRowGroupBytes(200L << random.nextInt(14));
+                TestBlocks.withRowGroupBytes(
+                        BlockSpec.of(new UUID(random.nextLong(), random.nextLong()), "t", version),
+                        200L << random.nextInt(14));
         if (random.nextInt(3) > 0) {
             return spec;
         }

@@ -21,6 +21,7 @@ import io.tempo.core.load.LoadShape;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.RandomTraces;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.Traces;
 
 import org.junit.jupiter.api.Test;
@@ -143,7 +144,8 @@ class BlockMergerTest {
         SpanColumns columns = columns(4);
         MemoryBlock objects = new MemoryBlock();
         BlockSpec spec =
-                BlockSpec.of(UUID.randomUUID(), "t", BlockVersion.VPARQUET5).withRowGroupBytes(500);
+                TestBlocks.withRowGroupBytes(
+                        BlockSpec.of(UUID.randomUUID(), "t", BlockVersion.VPARQUET5), 500);
         BlockReader input = BlockReader.open(BlockWriter.write(columns, spec, objects), objects);
         assertThat(input.rowGroupCount()).isGreaterThan(2);
         TraceId first = input.table(0).traceId(0);

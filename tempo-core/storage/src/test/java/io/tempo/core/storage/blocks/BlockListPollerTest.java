@@ -15,6 +15,7 @@ import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
+import io.tempo.core.testing.TestBlocks;
 
 import org.junit.jupiter.api.Test;
 
@@ -41,7 +42,7 @@ class BlockListPollerTest {
             new BlockStore(objects, 1 << 20, 1 << 20, new ColumnCache(1 << 20));
     private final BlockList list = new BlockList(clock);
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    private final BlockListPoller poller = poller(PollSettings.DEFAULTS, true);
+    private final BlockListPoller poller = poller(TestBlocks.DEFAULT_POLLING, true);
 
     private BlockListPoller poller(PollSettings settings, boolean builds) {
         return new BlockListPoller(store, list, settings, tenant -> builds, clock, registry);
@@ -379,9 +380,9 @@ class BlockListPollerTest {
     @Test
     void othersReadTheIndexThatABuilderWrote() throws IOException {
         BlockMeta a = put(A);
-        BlockListPoller reader = poller(PollSettings.DEFAULTS, false);
+        BlockListPoller reader = poller(TestBlocks.DEFAULT_POLLING, false);
         reader.poll();
-        clock.advance(PollSettings.DEFAULTS.interval());
+        clock.advance(TestBlocks.DEFAULT_POLLING.interval());
         poller.poll();
         list.polled(A, TenantBlocks.NONE, List.of(), clock.instant());
         objects.failWhen(
@@ -405,12 +406,12 @@ class BlockListPollerTest {
 
     @Test
     void anIndexThatNobodyWritesAnyMoreIsNotUsed() throws IOException {
-        BlockListPoller reader = poller(PollSettings.DEFAULTS, false);
+        BlockListPoller reader = poller(TestBlocks.DEFAULT_POLLING, false);
         put(A);
         poller.poll();
         for (int i = 1; i <= 3; i++) {
             put(A);
-            clock.advance(PollSettings.DEFAULTS.interval());
+            clock.advance(TestBlocks.DEFAULT_POLLING.interval());
             reader.poll();
             assertThat(list.blocks(A).live()).hasSize(1 + i);
         }
@@ -419,7 +420,7 @@ class BlockListPollerTest {
     @Test
     void withoutAnIndexOthersListAndWriteIt() throws IOException {
         BlockMeta a = put(A);
-        poller(PollSettings.DEFAULTS, false).poll();
+        poller(TestBlocks.DEFAULT_POLLING, false).poll();
         assertThat(list.blocks(A).live()).containsExactly(a);
         assertThat(store.readIndex(A).blocks().live()).containsExactly(a);
     }
@@ -430,7 +431,7 @@ class BlockListPollerTest {
         poller.poll();
         BlockMeta later = put(A);
         clock.advance(Duration.ofMinutes(20));
-        PollSettings d = PollSettings.DEFAULTS;
+        PollSettings d = TestBlocks.DEFAULT_POLLING;
         PollSettings settings =
                 new PollSettings(
                         d.interval(),

@@ -1,0 +1,54 @@
+package io.tempo.core.testing;
+
+import io.tempo.core.block.BlockSpec;
+import io.tempo.core.storage.blocks.PollSettings;
+
+import java.time.Duration;
+import java.time.Instant;
+
+/** Settings of blocks and of their polling that only tests need. */
+public final class TestBlocks {
+
+    /** Polling as it is without any configuration. */
+    public static final PollSettings DEFAULT_POLLING =
+            new PollSettings(
+                    Duration.ofMinutes(5),
+                    50,
+                    1,
+                    true,
+                    Duration.ZERO,
+                    Duration.ZERO,
+                    1,
+                    1,
+                    false,
+                    Duration.ofHours(12));
+
+    private TestBlocks() {}
+
+    /** A spec with another size of row groups. */
+    public static BlockSpec withRowGroupBytes(BlockSpec spec, long bytes) {
+        return copy(spec, bytes, spec.earliest(), spec.latest());
+    }
+
+    /** A spec with bounds for the times in the block's meta. */
+    public static BlockSpec withTimeBounds(BlockSpec spec, Instant earliest, Instant latest) {
+        return copy(spec, spec.rowGroupBytes(), earliest, latest);
+    }
+
+    private static BlockSpec copy(
+            BlockSpec spec, long rowGroupBytes, Instant earliest, Instant latest) {
+        return new BlockSpec(
+                spec.blockId(),
+                spec.tenantId(),
+                spec.version(),
+                spec.dedicatedColumns(),
+                spec.bloomFalsePositive(),
+                spec.bloomShardBytes(),
+                rowGroupBytes,
+                spec.compactionLevel(),
+                earliest,
+                latest,
+                spec.earliestEnd(),
+                spec.lineage());
+    }
+}
