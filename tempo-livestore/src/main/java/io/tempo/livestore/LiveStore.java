@@ -16,6 +16,10 @@ import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.tasks.PeriodicTask;
 import io.tempo.livestore.Segment.CutReason;
 import io.tempo.livestore.wal.WalFile;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -30,8 +34,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Takes spans, shows them to queries at once, and turns them into blocks; see the package.
@@ -282,8 +284,8 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         return tenants.find(tenant).map(live -> live.blocks().copiedIds()).orElseGet(HashSet::new);
     }
 
-    @Override
-    public Set<TenantId> tenants() {
+    /** Tenants with recent data. */
+    Set<TenantId> tenants() {
         return tenants.ids();
     }
 

@@ -2,7 +2,6 @@ package io.tempo.livestore;
 
 import static java.util.Objects.requireNonNull;
 
-import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.config.BlockConfig;
 import io.tempo.core.config.LiveStoreConfig;
@@ -59,28 +58,6 @@ public record LiveStoreSettings(
             throw new IllegalArgumentException(
                     "complete_block_concurrency must be positive: " + completeBlockConcurrency);
         }
-    }
-
-    /** The reference's defaults, and a third of the heap for all columns. */
-    public static LiveStoreSettings defaults(Path walPath) {
-        return new LiveStoreSettings(
-                walPath,
-                Duration.ofMinutes(2),
-                Duration.ofMillis(500),
-                Duration.ofSeconds(5),
-                Duration.ofSeconds(5),
-                Duration.ofSeconds(30),
-                Duration.ofSeconds(30),
-                50 << 20,
-                250_000_000,
-                Runtime.getRuntime().maxMemory() / 3,
-                2,
-                Duration.ofMinutes(20),
-                Duration.ofMinutes(2),
-                BlockVersion.VPARQUET5,
-                BlockSpec.DEFAULT_BLOOM_FALSE_POSITIVE,
-                BlockSpec.DEFAULT_BLOOM_SHARD_BYTES,
-                BlockSpec.DEFAULT_ROW_GROUP_BYTES);
     }
 
     /**

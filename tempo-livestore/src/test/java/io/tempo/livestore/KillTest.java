@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.parquet.ColumnCache;
@@ -143,26 +145,25 @@ class KillTest {
             PollSettings polling = TestBlocks.DEFAULT_POLLING;
             new BlockListPoller(backend, list, polling, tenant -> true, Clock.systemUTC(), registry)
                     .poll();
-            LiveStoreSettings d = LiveStoreSettings.defaults(directory.resolve("wal"));
             LiveStoreSettings settings =
                     new LiveStoreSettings(
-                            d.walPath(),
-                            d.timeRangeSlack(),
+                            directory.resolve("wal"),
+                            Duration.ofMinutes(2),
                             Duration.ofMillis(50),
                             Duration.ofMillis(20),
                             Duration.ofMillis(100),
                             Duration.ofMillis(400),
                             Duration.ofMillis(150),
                             100_000,
-                            d.maxLiveTracesBytes(),
-                            d.memoryLimitBytes(),
+                            250_000_000,
+                            Runtime.getRuntime().maxMemory() / 3,
                             2,
                             Duration.ofMillis(300),
                             Duration.ofMillis(50),
-                            d.blockVersion(),
-                            d.bloomFalsePositive(),
-                            d.bloomShardBytes(),
-                            d.rowGroupBytes());
+                            BlockVersion.VPARQUET5,
+                            BlockSpec.DEFAULT_BLOOM_FALSE_POSITIVE,
+                            BlockSpec.DEFAULT_BLOOM_SHARD_BYTES,
+                            BlockSpec.DEFAULT_ROW_GROUP_BYTES);
             store =
                     new LiveStore(
                             settings,

@@ -477,10 +477,5 @@ public final class FrontendKit {
                 public void close() {}
             };
         }
-
-        @Override
-        public Set<TenantId> tenants() {
-            return Set.of();
-        }
     }
 }

@@ -204,11 +204,6 @@ class SourcesTest {
                 }
             };
         }
-
-        @Override
-        public Set<TenantId> tenants() {
-            return Set.of(A);
-        }
     }
 
     @Test

@@ -2,8 +2,6 @@ package io.tempo.core.recent;
 
 import io.tempo.core.model.TenantId;
 
-import java.util.Set;
-
 /** Recent data of all tenants. Thread-safe. */
 public interface RecentData {
 
@@ -14,7 +12,4 @@ public interface RecentData {
      * RecentView#isRepeated}.
      */
     RecentView open(TenantId tenant);
-
-    /** Tenants with recent data. */
-    Set<TenantId> tenants();
 }
