@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
@@ -573,11 +572,6 @@ public final class JobQueue implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-    }
-
-    /** Why no query can be answered now; empty if some querier is there. */
-    public Optional<String> unreadyReason() {
-        return slots() > 0 ? Optional.empty() : Optional.of("no querier is connected");
     }
 
     /** Lets queriers go. */

@@ -20,15 +20,13 @@ public final class LocalWorkers implements AutoCloseable {
 
     /** Starts {@code width} workers. */
     public LocalWorkers(JobQueue queue, JobRunner runner, int width) {
-        this(queue, runner, width, width);
+        this(queue, runner, width, width, 0);
     }
 
-    /** Starts {@code width} workers, of which {@code scans} may scan blocks at a time. */
-    public LocalWorkers(JobQueue queue, JobRunner runner, int width, int scans) {
-        this(queue, runner, width, scans, 0);
-    }
-
-    /** Likewise, with more workers for scans that wait for a bucket. */
+    /**
+     * Starts {@code width} workers, of which {@code scans} may scan blocks at a time, and more
+     * workers for scans that wait for a bucket.
+     */
     public LocalWorkers(JobQueue queue, JobRunner runner, int width, int scans, int waitingScans) {
         this.runner = runner;
         ThreadFactory factory = Thread.ofPlatform().daemon().name("querier-", 0).factory();

@@ -6,6 +6,7 @@ import io.tempo.core.peers.Member;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
+
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -94,11 +95,6 @@ public sealed interface Scope {
         /** The recent data of an instance among peers. */
         public Partitions(Member peer, StoredBlocks stored) {
             this(List.of(Member.partition(peer.id())), stored, Optional.of(peer));
-        }
-
-        /** A single partition. */
-        public Partitions(int number, StoredBlocks stored) {
-            this(List.of(number), stored);
         }
 
         /** The same partitions with all that their live-stores have, stored or not. */

@@ -62,14 +62,7 @@ public final class JobPuller implements AutoCloseable {
             int slots,
             int scans,
             int waitingScans,
-            BackoffConfig backoff) {
-
-        /** A querier whose blocks are on a local disk. */
-        public Settings(
-                Endpoint frontend, String querier, int slots, int scans, BackoffConfig backoff) {
-            this(frontend, querier, slots, scans, 0, backoff);
-        }
-    }
+            BackoffConfig backoff) {}
 
     /**
      * Begins to connect.

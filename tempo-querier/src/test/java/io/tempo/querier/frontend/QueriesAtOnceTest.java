@@ -121,7 +121,7 @@ final class QueriesAtOnceTest {
                     switch (kind) {
                         case 0 -> new Scope.Live(null);
                         case 1 -> new Scope.StoredBlock(null, 0, 1);
-                        default -> new Scope.Partitions(index, StoredBlocks.NONE);
+                        default -> new Scope.Partitions(List.of(index), StoredBlocks.NONE);
                     };
             Task<?> task = new Task.FindTraces(List.of(new TraceId(number + 1, index)));
             return PlannedJob.ofAnyTime(new Job(new TenantId("t"), task, scope), "a place");

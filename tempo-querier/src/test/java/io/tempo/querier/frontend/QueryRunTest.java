@@ -58,7 +58,7 @@ final class QueryRunTest {
 
     private static List<PlannedJob> jobs(int count) {
         return IntStream.range(0, count)
-                .mapToObj(i -> job(new Scope.Partitions(i, StoredBlocks.NONE)))
+                .mapToObj(i -> job(new Scope.Partitions(List.of(i), StoredBlocks.NONE)))
                 .toList();
     }
 

@@ -112,13 +112,13 @@ final class FrontendPullersTest {
     void slotsAreSharedOutOverTheFrontendsThatThereAre() throws Exception {
         Endpoint one = serve(first);
         Endpoint two = serve(second);
-        assertThat(first.queue.unreadyReason()).contains("no querier is connected");
+        assertThat(first.queue.slots()).isZero();
         FrontendPullers querier = querier(6, 0, new Querier(first.store));
         assertThat(querier.unreadyReason().orElseThrow()).contains("frontends:9095");
         known = List.of(one);
         awaitSlots(6, 0);
         Eventually.value("the querier is ready", querier::unreadyReason, Optional::isEmpty);
-        assertThat(first.queue.unreadyReason()).isEmpty();
+        assertThat(first.queue.slots()).isPositive();
         known = List.of(two, one, one);
         awaitSlots(3, 3);
         known = List.of(two);
@@ -231,7 +231,7 @@ final class FrontendPullersTest {
         open.add(channels);
         try (JobPuller other =
                 new JobPuller(
-                        new JobPuller.Settings(again, "other", 2, 0, config.backoffConfig()),
+                        new JobPuller.Settings(again, "other", 2, 0, 0, config.backoffConfig()),
                         channels,
                         real,
                         Runnable::run)) {

@@ -57,6 +57,7 @@ final class JobServerTest {
                                 "test",
                                 1,
                                 0,
+                                0,
                                 config.backoffConfig()),
                         channels,
                         (job, control) -> new JobResult(new Answer.Places(List.of()), JobWork.NONE),

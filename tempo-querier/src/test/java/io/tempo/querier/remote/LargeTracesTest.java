@@ -65,6 +65,7 @@ final class LargeTracesTest {
                                 "test",
                                 2,
                                 0,
+                                0,
                                 ConfigLoader.fromYaml("")
                                         .querier()
                                         .frontendWorker()

@@ -165,6 +165,7 @@ abstract class LiveStoresFixture {
                                 "test",
                                 4,
                                 0,
+                                0,
                                 config(1).backoffConfig()),
                         channels(16 << 20),
                         new Querier(kit.store, client),

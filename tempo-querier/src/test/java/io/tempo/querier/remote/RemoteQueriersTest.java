@@ -331,7 +331,7 @@ final class RemoteQueriersTest {
         channels.add(small);
         JobPuller.Settings settings =
                 new JobPuller.Settings(
-                        Endpoint.parse(address), "small", 1, 0, config.backoffConfig());
+                        Endpoint.parse(address), "small", 1, 0, 0, config.backoffConfig());
         try (JobPuller querier = new JobPuller(settings, small, new Querier(kit.store), workers)) {
             String longQuery = "{ name = \"" + "x".repeat(4000) + "\" }";
             assertThatThrownBy(() -> kit.searchText(longQuery, 1))

@@ -15,20 +15,8 @@ import java.util.function.BooleanSupplier;
 public record SearchRequest(
         long startNanos, long endNanos, int spansPerSpanSet, BooleanSupplier cancelled) {
 
-    private static final long NANOS_PER_SECOND = 1_000_000_000;
-
     /** A request without a window, for whole span sets, that is never cancelled. */
     public static final SearchRequest EVERYTHING = new SearchRequest(0, 0, 0, () -> false);
-
-    /** A request with its window in seconds, as clients send it. */
-    public static SearchRequest ofSeconds(
-            long startSeconds, long endSeconds, int spansPerSpanSet, BooleanSupplier cancelled) {
-        return new SearchRequest(
-                startSeconds * NANOS_PER_SECOND,
-                endSeconds * NANOS_PER_SECOND,
-                spansPerSpanSet,
-                cancelled);
-    }
 
     /** Whether a trace is in the window; its times are nanoseconds, unsigned. */
     boolean overlaps(long traceStart, long traceDuration) {

@@ -32,18 +32,6 @@ public record TraceMatch(
         Map<String, ServiceCounts> services,
         TraceDetails details) {
 
-    /** A match without details. */
-    public TraceMatch(
-            TraceId traceId,
-            String rootService,
-            String rootName,
-            long startNanos,
-            long durationNanos,
-            List<SpanSetMatch> spanSets,
-            Map<String, ServiceCounts> services) {
-        this(traceId, rootService, rootName, startNanos, durationNanos, spanSets, services, TraceDetails.NONE);
-    }
-
     /** Stands for the root service of a trace whose root span has not arrived. */
     public static final String ROOT_NOT_RECEIVED = "<root span not yet received>";
 

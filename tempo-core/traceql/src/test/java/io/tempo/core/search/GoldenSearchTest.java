@@ -3,6 +3,8 @@ package io.tempo.core.search;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -44,8 +46,11 @@ import java.util.stream.Stream;
 class GoldenSearchTest {
 
     private static final SearchRequest REQUEST =
-            SearchRequest.ofSeconds(
-                    Golden.WINDOW_START_SECONDS, Golden.WINDOW_END_SECONDS, 1000, () -> false);
+            new SearchRequest(
+                    SECONDS.toNanos(Golden.WINDOW_START_SECONDS),
+                    SECONDS.toNanos(Golden.WINDOW_END_SECONDS),
+                    1000,
+                    () -> false);
 
     /** By query. Comparing messages is much cheaper than bringing them into the normal form. */
     private static final Map<String, Message> RIGHT_ANSWERS = new HashMap<>();

@@ -2,6 +2,8 @@ package io.tempo.core.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.columns.SpanColumns;
@@ -71,7 +73,7 @@ class TableSearchTest {
     private static SearchStats search(
             String query, TraceTable table, long endSeconds, TopTraces result) {
         SearchStats stats = new SearchStats();
-        SearchRequest request = SearchRequest.ofSeconds(0, endSeconds, 0, () -> false);
+        SearchRequest request = new SearchRequest(0, SECONDS.toNanos(endSeconds), 0, () -> false);
         Searches.executor(query, Dialect.REFERENCE).evaluate(table, request, result, stats);
         return stats;
     }

@@ -13,7 +13,8 @@ import java.util.Map;
 class TopTracesTest {
 
     private static TraceMatch trace(long id, long start, SpanSetMatch... sets) {
-        return new TraceMatch(new TraceId(0, id), "", "", start, 10, List.of(sets), Map.of());
+        return new TraceMatch(
+                new TraceId(0, id), "", "", start, 10, List.of(sets), Map.of(), TraceDetails.NONE);
     }
 
     @Test
@@ -52,7 +53,8 @@ class TopTracesTest {
                         40,
                         30,
                         List.of(new SpanSetMatch(List.of(), 3, List.of())),
-                        Map.of("shop", new ServiceCounts(4, 1))));
+                        Map.of("shop", new ServiceCounts(4, 1)),
+                        TraceDetails.NONE));
         TraceMatch merged = top.results().getFirst();
         assertThat(top.size()).isEqualTo(1);
         assertThat(merged.startNanos()).isEqualTo(40);
