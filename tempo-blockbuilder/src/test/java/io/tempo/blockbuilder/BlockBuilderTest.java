@@ -17,6 +17,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.TraceGroups;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.testing.EncodedTraces;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.core.testing.TempoRecords;
@@ -57,7 +58,7 @@ class BlockBuilderTest {
                 TraceGroups groups = OtlpScanner.scan(request.toByteArray()).byTrace();
                 List<TracesData> parts = new ArrayList<>();
                 for (int t = 0; t < groups.count(); t++) {
-                    parts.add(TracesData.parseFrom(groups.encode(t)));
+                    parts.add(TracesData.parseFrom(EncodedTraces.of(groups, t)));
                 }
                 // Some come a little late.
                 long stamp = time - random.nextInt(2_000);

@@ -17,6 +17,7 @@ import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.otlp.TraceGroups;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.testing.EncodedTraces;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.Traces;
 
@@ -95,7 +96,8 @@ final class StoredSpans {
         for (int t = 0; t < traces.count(); t++) {
             spans.addAll(
                     GoldenTraces.eachSpan(
-                            TracesData.parseFrom(traces.encode(t)).getResourceSpansList()));
+                            TracesData.parseFrom(EncodedTraces.of(traces, t))
+                                    .getResourceSpansList()));
         }
         return spans;
     }

@@ -5,7 +5,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.AttributeColumns;
 import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.model.BigEndian;
 
 /**
@@ -43,53 +42,17 @@ public final class TraceEncoder {
         return encoder.out.toByteArray();
     }
 
-    /**
-     * Encodes the trace at a place of a layout, its resources and scopes as the layout groups them.
-     */
-    public static byte[] encode(SpanColumns columns, TraceLayout layout, int place) {
-        int count = layout.traceSpanStart[place + 1] - layout.traceSpanStart[place];
-        TraceEncoder encoder = new TraceEncoder(columns, expectedBytes(count));
-        for (int g = layout.traceResourceStart[place];
-                g < layout.traceResourceStart[place + 1];
-                g++) {
-            encoder.resource(layout, g);
-        }
-        return encoder.out.toByteArray();
-    }
-
-    /** As {@link #encode(SpanColumns, TraceLayout, int)}, as objects. */
-    public static TracesData toTrace(SpanColumns columns, TraceLayout layout, int place) {
-        return parse(encode(columns, layout, place));
-    }
-
     /** As {@link #encode(SpanColumns, int[], int, int)}, as objects. */
     public static TracesData toTrace(SpanColumns columns, int[] spans, int from, int count) {
-        return parse(encode(columns, spans, from, count));
-    }
-
-    private static int expectedBytes(int spans) {
-        return Math.clamp(spans * 512L, 256, 1 << 26);
-    }
-
-    private static TracesData parse(byte[] encoded) {
         try {
-            return TracesData.parseFrom(encoded);
+            return TracesData.parseFrom(encode(columns, spans, from, count));
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("an encoded trace is not readable", e);
         }
     }
 
-    private void resource(TraceLayout layout, int group) {
-        int resourceSpans = beginResource(layout.groupResource[group]);
-        int end = layout.resourceScopeStart[group + 1];
-        for (int g = layout.resourceScopeStart[group]; g < end; g++) {
-            int scopeSpans = beginScope(layout.groupScope[g]);
-            for (int p = layout.scopeSpanStart[g]; p < layout.scopeSpanStart[g + 1]; p++) {
-                span(layout.spans[p]);
-            }
-            out.end(scopeSpans);
-        }
-        out.end(resourceSpans);
+    private static int expectedBytes(int spans) {
+        return Math.clamp(spans * 512L, 256, 1 << 26);
     }
 
     private void resources(int[] spans) {

@@ -93,21 +93,6 @@ public final class TraceGroups {
         return totalEncodedSize;
     }
 
-    /** The encoded trace. */
-    public byte[] encode(int trace) {
-        byte[] encoded = new byte[Math.toIntExact(encodedSize[trace])];
-        encode(trace, encoded, 0);
-        return encoded;
-    }
-
-    /**
-     * Writes the encoded trace, {@link #encodedSize} bytes, at {@code offset}; gives the offset
-     * behind it.
-     */
-    public int encode(int trace, byte[] target, int offset) {
-        return encodeSpans(start[trace], start[trace + 1], target, offset);
-    }
-
     /** Bytes of an encoded trace with only its spans {@code from} to {@code to - 1}. */
     public long encodedSize(int trace, int from, int to) {
         Objects.checkFromToIndex(from, to, spanCount(trace));

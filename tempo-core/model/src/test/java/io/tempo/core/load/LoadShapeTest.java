@@ -11,6 +11,7 @@ import io.opentelemetry.proto.trace.v1.Status.StatusCode;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.TraceGroups;
+import io.tempo.core.testing.EncodedTraces;
 
 import org.junit.jupiter.api.Test;
 
@@ -84,7 +85,7 @@ class LoadShapeTest {
         byte[] request = new LoadShape(3).request(0, START);
         TraceGroups groups = OtlpScanner.scan(request).byTrace();
         for (int t = 0; t < groups.count(); t++) {
-            List<Span> spans = spans(parse(groups.encode(t)));
+            List<Span> spans = spans(parse(EncodedTraces.of(groups, t)));
             Set<Object> ids = new HashSet<>();
             spans.forEach(s -> ids.add(s.getSpanId()));
             assertThat(spans.stream().filter(s -> s.getParentSpanId().isEmpty())).hasSize(1);

@@ -45,7 +45,7 @@ public final class IngestCost {
                 TraceGroups groups = OtlpScanner.scan(request).byTrace();
                 for (int t = 0; t < groups.count(); t++) {
                     sum += groups.spanCount(t);
-                    groups.encode(t, target, 0);
+                    groups.encode(t, 0, groups.spanCount(t), target, 0);
                 }
             }
             check(sum, spans);

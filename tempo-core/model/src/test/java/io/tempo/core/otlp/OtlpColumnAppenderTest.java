@@ -13,6 +13,7 @@ import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.testing.EncodedTraces;
 import io.tempo.core.testing.Traces;
 
 import org.junit.jupiter.api.Test;
@@ -152,7 +153,7 @@ class OtlpColumnAppenderTest {
                 .addSpans(second.getScopeSpans(0).getSpans(0))
                 .getSpansBuilderList()
                 .forEach(Span.Builder::getStatusBuilder);
-        assertThat(TraceEncoder.toTrace(columns, layout, 0))
+        assertThat(EncodedTraces.of(columns, layout, 0))
                 .isEqualTo(TracesData.newBuilder().addResourceSpans(expected).build());
     }
 

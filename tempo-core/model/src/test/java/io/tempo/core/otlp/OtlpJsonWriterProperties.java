@@ -11,6 +11,7 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
+import io.tempo.core.testing.EncodedTraces;
 import io.tempo.core.testing.RandomTraces;
 import io.tempo.core.testing.Traces;
 
@@ -29,7 +30,7 @@ class OtlpJsonWriterProperties {
                 Traces.columns(new RandomTraces(new Random(seed)).request().toByteArray());
         TraceLayout layout = TraceLayout.of(columns);
         for (int trace = 0; trace < layout.traceCount; trace++) {
-            byte[] encoded = TraceEncoder.encode(columns, layout, trace);
+            byte[] encoded = EncodedTraces.of(columns, layout, trace).toByteArray();
             byte[] json = OtlpJsonWriter.toJson(encoded);
             assertThat(json).doesNotContain('\n');
             TracesData written = withRightIds(TracesData.parseFrom(encoded));

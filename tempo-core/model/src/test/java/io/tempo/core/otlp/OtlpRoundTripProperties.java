@@ -12,6 +12,7 @@ import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.testing.EncodedTraces;
 import io.tempo.core.testing.RandomTraces;
 import io.tempo.core.testing.Traces;
 
@@ -64,7 +65,7 @@ class OtlpRoundTripProperties {
         int spans = 0;
         long bytes = 0;
         for (int t = 0; t < groups.count(); t++) {
-            byte[] encoded = groups.encode(t);
+            byte[] encoded = EncodedTraces.of(groups, t);
             List<ResourceSpans> wanted =
                     ofTrace(expected.getResourceSpansList(), groups.id(t).toBytes());
             assertThat(Traces.normalized(parse(encoded).getResourceSpansList()))
@@ -121,7 +122,7 @@ class OtlpRoundTripProperties {
             SpanBatch batch = OtlpScanner.scan(body);
             TraceGroups groups = batch.byTrace();
             for (int t = 0; t < groups.count(); t++) {
-                groups.encode(t);
+                EncodedTraces.of(groups, t);
             }
             SpanColumns columns = Traces.columns(body);
             encode(columns);

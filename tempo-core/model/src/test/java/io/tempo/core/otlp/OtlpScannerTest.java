@@ -12,6 +12,7 @@ import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.testing.EncodedTraces;
 import io.tempo.core.testing.Traces;
 
 import org.junit.jupiter.api.Test;
@@ -175,7 +176,7 @@ class OtlpScannerTest {
         TraceGroups groups = OtlpScanner.scan(body).byTrace();
         assertThat(groups.count()).isEqualTo(100);
         assertThat(groups.totalEncodedSize()).isGreaterThan(1_000_000);
-        assertThat(groups.encode(99)).hasSize((int) groups.encodedSize(99));
+        assertThat(EncodedTraces.of(groups, 99)).hasSize((int) groups.encodedSize(99));
         assertThat(groups.id(41).toTrimmedHex()).isEqualTo("2a");
     }
 

@@ -15,7 +15,7 @@ import io.tempo.core.block.DedicatedColumn.Type;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.otlp.TraceEncoder;
+import io.tempo.core.testing.EncodedTraces;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.RandomTraces;
 import io.tempo.core.testing.TestBlocks;
@@ -86,8 +86,8 @@ class BlockRoundTripProperties {
         assertThat(reader.rowGroupCount()).isEqualTo(meta.totalRecords());
         for (int t = 0; t < layout.traceCount; t++) {
             SpanColumns found = reader.findTrace(columns.traceId(layout.traces[t]));
-            TracesData actual = TraceEncoder.toTrace(found, TraceLayout.of(found), 0);
-            TracesData expected = TraceEncoder.toTrace(columns, layout, t);
+            TracesData actual = EncodedTraces.of(found, TraceLayout.of(found), 0);
+            TracesData expected = EncodedTraces.of(columns, layout, t);
             assertThat(rows(actual, kv -> kv, kv -> kv, kv -> kv))
                     .isEqualTo(
                             rows(

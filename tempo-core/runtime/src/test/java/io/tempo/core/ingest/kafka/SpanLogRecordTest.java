@@ -12,6 +12,7 @@ import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.TraceGroups;
+import io.tempo.core.testing.EncodedTraces;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.TempoRecords;
 
@@ -114,7 +115,8 @@ class SpanLogRecordTest {
         for (int t = 0; t < traces.count(); t++) {
             spans.addAll(
                     GoldenTraces.eachSpan(
-                            TracesData.parseFrom(traces.encode(t)).getResourceSpansList()));
+                            TracesData.parseFrom(EncodedTraces.of(traces, t))
+                                    .getResourceSpansList()));
         }
         return spans;
     }
