@@ -5,6 +5,7 @@ import io.tempo.core.config.IngestConfig;
 import org.apache.kafka.clients.admin.Admin;
 
 import java.time.Duration;
+import java.util.Map;
 
 /** A client for a few questions. Closing it does not wait for what nobody answers. */
 final class AdminSession implements AutoCloseable {
@@ -12,7 +13,11 @@ final class AdminSession implements AutoCloseable {
     private final Admin admin;
 
     AdminSession(KafkaClients clients, IngestConfig.Kafka kafka) {
-        admin = clients.admin(KafkaClientSettings.admin(kafka, answerTime(kafka)));
+        this(clients, KafkaClientSettings.admin(kafka, answerTime(kafka)));
+    }
+
+    AdminSession(KafkaClients clients, Map<String, Object> settings) {
+        admin = clients.admin(settings);
     }
 
     /** How long an answer is waited for. */

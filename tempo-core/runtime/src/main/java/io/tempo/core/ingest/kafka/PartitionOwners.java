@@ -100,11 +100,9 @@ public final class PartitionOwners implements AutoCloseable {
         Backoff backoff = new Backoff(INTERVAL, LONGEST_BACKOFF);
         try {
             while (!isClosed()) {
-                Admin admin = null;
-                try {
-                    admin = clients.admin(settings);
+                try (AdminSession session = new AdminSession(clients, settings)) {
                     while (!isClosed()) {
-                        refresh(admin);
+                        refresh(session.admin());
                         backoff.succeeded();
                         pause(INTERVAL, true);
                     }
@@ -112,11 +110,6 @@ public final class PartitionOwners implements AutoCloseable {
                     problem(e.getCause() == null ? e : e.getCause());
                 } catch (TimeoutException e) {
                     problem("no broker is reachable");
-                } finally {
-                    if (admin != null) {
-                        // Not waiting for what nobody answers.
-                        admin.close(Duration.ZERO);
-                    }
                 }
                 pause(backoff.failed(Instant.now()), false);
             }

@@ -81,10 +81,9 @@ public final class SpanLogSurvey {
     }
 
     private SpanLogStatus ask() {
-        Admin admin = null;
-        try {
-            admin = clients.admin(KafkaClientSettings.admin(kafka, ANSWER_TIME));
-            return ask(admin, new Deadline(System.nanoTime() + ANSWER_TIME.toNanos()));
+        try (AdminSession session =
+                new AdminSession(clients, KafkaClientSettings.admin(kafka, ANSWER_TIME))) {
+            return ask(session.admin(), new Deadline(System.nanoTime() + ANSWER_TIME.toNanos()));
         } catch (ExecutionException | KafkaException e) {
             return without(SpanLogTopic.describe(e.getCause() == null ? e : e.getCause()));
         } catch (TimeoutException e) {
@@ -92,10 +91,6 @@ public final class SpanLogSurvey {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return without("interrupted");
-        } finally {
-            if (admin != null) {
-                admin.close(Duration.ZERO); // not waiting for what nobody answers
-            }
         }
     }
 
