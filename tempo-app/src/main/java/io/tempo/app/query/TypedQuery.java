@@ -43,7 +43,7 @@ final class TypedQuery {
     /** As {@link #completed}; what is still no query is interpreted by the server. */
     static Meant interpreted(String text, TimeRange range, TempoApi api) {
         String completed = completed(text);
-        if (text == null || text.isBlank() || isValid(completed)) {
+        if (text == null || text.isBlank() || TraceQl.isValid(completed)) {
             // A valid query may still have a duration without a unit, which means nanoseconds.
             Optional<String> correction =
                     Optional.ofNullable(completed)
@@ -84,15 +84,6 @@ final class TypedQuery {
         } catch (CommandFailedException e) {
             // Tempo has no such route. The search itself reports any other failure.
             return MissingNode.getInstance();
-        }
-    }
-
-    private static boolean isValid(String text) {
-        try {
-            TraceQl.parseAndValidate(text);
-            return true;
-        } catch (TraceQlException e) {
-            return false;
         }
     }
 

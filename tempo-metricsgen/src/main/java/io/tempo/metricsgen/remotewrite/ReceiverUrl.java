@@ -1,8 +1,8 @@
 package io.tempo.metricsgen.remotewrite;
 
+import io.tempo.core.proxy.ForwardProxy;
+
 import java.io.IOException;
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -41,21 +41,13 @@ record ReceiverUrl(boolean isTls, String host, int port, String path, Optional<S
                         parts.group(3).replaceAll("[\\[\\]]", ""),
                         port,
                         path.startsWith("/") ? path : "/" + path,
-                        Optional.ofNullable(parts.group(2)).map(ReceiverUrl::decoded));
+                        Optional.ofNullable(parts.group(2)).map(ForwardProxy::decoded));
             }
         }
         throw new IOException(
                 key
                         + ": expected a URL such as http://prometheus:9090/api/v1/write, found "
                         + (port < 0 ? "something else" : "port " + port));
-    }
-
-    private static String decoded(String user) {
-        try {
-            return URLDecoder.decode(user.replace("+", "%2B"), StandardCharsets.UTF_8);
-        } catch (IllegalArgumentException notEncoded) {
-            return user;
-        }
     }
 
     /**

@@ -109,7 +109,8 @@ public record ForwardProxy(
         return host.replace("[", "").replace("]", "");
     }
 
-    private static String decoded(String text) {
+    /** The user or password of a URL without its percent-escapes; "" for null. */
+    public static String decoded(String text) {
         if (text == null) {
             return "";
         }

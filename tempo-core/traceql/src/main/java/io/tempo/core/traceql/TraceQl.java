@@ -71,4 +71,14 @@ public final class TraceQl {
     public static FieldExpression.Field parseAttribute(String name) {
         return new Parser("{" + name + "}").onlyField();
     }
+
+    /** Whether {@link #parseAndValidate} accepts a text. */
+    public static boolean isValid(String text) {
+        try {
+            parseAndValidate(text);
+            return true;
+        } catch (TraceQlException e) {
+            return false;
+        }
+    }
 }

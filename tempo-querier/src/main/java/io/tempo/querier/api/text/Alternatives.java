@@ -13,6 +13,7 @@ import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.Static;
+import io.tempo.core.traceql.TraceQl;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -206,7 +207,7 @@ public final class Alternatives {
     }
 
     private void add(Alternative alternative) {
-        if (QueryText.isValid(alternative.query()) && !all.contains(alternative)) {
+        if (TraceQl.isValid(alternative.query()) && !all.contains(alternative)) {
             all.add(alternative);
         }
     }

@@ -3,6 +3,8 @@ package io.tempo.querier.api.text;
 import static io.tempo.querier.api.text.TypedComparison.KEY_AND_OPERATOR;
 import static io.tempo.querier.api.text.TypedComparison.STRING;
 
+import io.tempo.core.traceql.TraceQl;
+
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,7 +21,7 @@ public final class QueryCorrection {
 
     /** Whether {@link #of} may need the names of attributes for a query. */
     public static boolean needsAttributes(String query) {
-        return query.length() <= TypedText.MAX_ANALYSED_LENGTH && !QueryText.isValid(query);
+        return query.length() <= TypedText.MAX_ANALYSED_LENGTH && !TraceQl.isValid(query);
     }
 
     /** The valid query that was probably meant; empty if there is nothing to correct. */
@@ -27,7 +29,7 @@ public final class QueryCorrection {
         if (query.length() > TypedText.MAX_ANALYSED_LENGTH) {
             return Optional.empty();
         }
-        boolean isValid = QueryText.isValid(query);
+        boolean isValid = TraceQl.isValid(query);
         StringBuilder corrected = new StringBuilder();
         boolean inFilter = false;
         Matcher part = PART.matcher(query);
@@ -37,13 +39,13 @@ public final class QueryCorrection {
                 inFilter = text.equals("{");
             } else if (inFilter && part.group(1) != null) {
                 TypedComparison comparison = TypedComparison.of(part);
-                if (comparison.lacksUnit() || !(isValid || QueryText.isValid("{" + text + "}"))) {
+                if (comparison.lacksUnit() || !(isValid || TraceQl.isValid("{" + text + "}"))) {
                     text = comparison.condition(known).or(comparison::unscoped).orElse(text);
                 }
             }
             part.appendReplacement(corrected, Matcher.quoteReplacement(text));
         }
         return Optional.of(part.appendTail(corrected).toString())
-                .filter(result -> !result.equals(query) && QueryText.isValid(result));
+                .filter(result -> !result.equals(query) && TraceQl.isValid(result));
     }
 }

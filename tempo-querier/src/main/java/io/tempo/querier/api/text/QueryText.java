@@ -8,8 +8,6 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.Words;
 import io.tempo.core.traceql.Static;
-import io.tempo.core.traceql.TraceQl;
-import io.tempo.core.traceql.TraceQlException;
 
 import java.util.List;
 
@@ -17,15 +15,6 @@ import java.util.List;
 final class QueryText {
 
     private QueryText() {}
-
-    static boolean isValid(String query) {
-        try {
-            TraceQl.parseAndValidate(query);
-            return true;
-        } catch (TraceQlException e) {
-            return false;
-        }
-    }
 
     static String filter(List<String> conditions) {
         return conditions.isEmpty() ? "{ }" : "{ " + String.join(" && ", conditions) + " }";

@@ -78,7 +78,7 @@ record TypedComparison(String key, String operator, String value) {
     private Optional<String> on(String fieldText) {
         return parseField(fieldText)
                 .map(field -> fieldText + " " + operator + " " + literal(field))
-                .filter(condition -> QueryText.isValid(QueryText.filter(List.of(condition))));
+                .filter(condition -> TraceQl.isValid(QueryText.filter(List.of(condition))));
     }
 
     private static StaticType type(Field field) {
@@ -100,7 +100,7 @@ record TypedComparison(String key, String operator, String value) {
             boolean isNumber = NUMBER.matcher(bare).matches() && Double.parseDouble(bare) != 0;
             return isNumber ? bare + "ms" : CONSTANT.matcher(bare).matches() ? bare : "";
         }
-        if (isString && QueryText.isValid("{ name = " + value + " }")) {
+        if (isString && TraceQl.isValid("{ name = " + value + " }")) {
             return value;
         }
         boolean isText =

@@ -4,6 +4,7 @@ import static io.tempo.querier.api.text.TypedComparison.KEY_AND_OPERATOR;
 import static io.tempo.querier.api.text.TypedComparison.STRING;
 
 import io.tempo.core.traceql.SearchWords;
+import io.tempo.core.traceql.TraceQl;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,7 +41,7 @@ public record TypedText(String query, List<String> notes) {
         String stripped = text.strip();
         return STARTS_AS_QUERY.matcher(stripped).lookingAt()
                 ? !STARTS_AS_JSON.matcher(stripped).lookingAt()
-                : QueryText.isValid(text);
+                : TraceQl.isValid(text);
     }
 
     /** Whether {@link #of} needs the names of attributes for a text. */
@@ -60,7 +61,7 @@ public record TypedText(String query, List<String> notes) {
         if (EXPRESSION.matcher(text).find() && !isStatement(text)) {
             String braced = "{ " + text + " }";
             String corrected = QueryCorrection.of(braced, known).orElse(braced);
-            if (QueryText.isValid(corrected)) {
+            if (TraceQl.isValid(corrected)) {
                 return new TypedText(corrected, List.of());
             }
         }

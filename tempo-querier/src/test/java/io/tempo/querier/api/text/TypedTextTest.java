@@ -187,9 +187,9 @@ final class TypedTextTest {
                 QueryCorrection.of(text, KNOWN).ifPresent(TraceQl::parseAndValidate);
             } else {
                 String query = TypedText.of(text, KNOWN).query();
-                assertThat(QueryText.isValid(query)).as("%s gives %s", text, query).isTrue();
+                assertThat(TraceQl.isValid(query)).as("%s gives %s", text, query).isTrue();
                 assertThat(new Alternatives(TraceQl.parse(query), KNOWN).all())
-                        .allMatch(alternative -> QueryText.isValid(alternative.query()));
+                        .allMatch(alternative -> TraceQl.isValid(alternative.query()));
             }
         }
     }

@@ -255,7 +255,7 @@ final class KafkaConnection implements AutoCloseable {
         }
     }
 
-    private static String describe(Throwable cause) {
+    static String describe(Throwable cause) {
         return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
     }
 

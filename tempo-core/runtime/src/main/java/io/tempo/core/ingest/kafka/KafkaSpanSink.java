@@ -256,7 +256,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
             connection.failed(link, failure);
             throw refused(
                     Failure.of(failure),
-                    "writing to the span log failed: " + describe(failure));
+                    "writing to the span log failed: " + KafkaConnection.describe(failure));
         }
         if (!answered) {
             throw refused(
@@ -265,12 +265,6 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
                             + kafka.writeTimeout().toMillis()
                             + " ms");
         }
-    }
-
-    private static String describe(Exception failure) {
-        return failure.getMessage() == null
-                ? failure.getClass().getSimpleName()
-                : failure.getMessage();
     }
 
     private IngestBackpressureException refused(Failure failure, String message) {
