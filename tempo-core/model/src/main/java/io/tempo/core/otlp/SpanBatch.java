@@ -83,19 +83,9 @@ public final class SpanBatch {
         return spanCount;
     }
 
-    /** Where the encoded Span begins. */
-    public int spanOffset(int span) {
-        return spanOffset[span];
-    }
-
     /** Bytes of the encoded Span. */
     public int spanLength(int span) {
         return spanLength[span];
-    }
-
-    /** Scope of a span. */
-    public int spanScope(int span) {
-        return spanScope[span];
     }
 
     /** Resource of a span. */
@@ -182,16 +172,6 @@ public final class SpanBatch {
             out.end(resourceSpans);
         }
         return out.toByteArray();
-    }
-
-    /** Where the encoded InstrumentationScope begins. */
-    public int scopeOffset(int scope) {
-        return scopeOffset[scope];
-    }
-
-    /** Bytes of the encoded InstrumentationScope. */
-    public int scopeLength(int scope) {
-        return scopeLength[scope];
     }
 
     /** Spans that were left out. */

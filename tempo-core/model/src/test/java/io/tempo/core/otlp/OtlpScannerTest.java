@@ -42,7 +42,7 @@ class OtlpScannerTest {
         SpanBatch batch = OtlpScanner.scan(padded, 7, request.length);
         assertThat(batch.spanCount()).isEqualTo(1);
         assertThat(batch.traceId(0)).isEqualTo(TraceId.fromBytes(TRACE_ID.toByteArray(), 0));
-        assertThat(batch.spanOffset(0) + batch.spanLength(0)).isEqualTo(7 + request.length);
+        assertThat(batch.spanOffset[0] + batch.spanLength(0)).isEqualTo(7 + request.length);
         assertThat(batch.wireBytes()).isEqualTo(request.length);
     }
 

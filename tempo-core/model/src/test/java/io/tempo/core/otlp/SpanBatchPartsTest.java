@@ -37,12 +37,12 @@ class SpanBatchPartsTest {
 
     private static List<ByteBuffer> span(SpanBatch batch, int span) {
         int resource = batch.spanResource(span);
-        int scope = batch.spanScope(span);
+        int scope = batch.spanScope[span];
         byte[] body = batch.body();
         return List.of(
                 ByteBuffer.wrap(
                         body, batch.resourceOffset(resource), batch.resourceLength(resource)),
-                ByteBuffer.wrap(body, batch.scopeOffset(scope), batch.scopeLength(scope)),
-                ByteBuffer.wrap(body, batch.spanOffset(span), batch.spanLength(span)));
+                ByteBuffer.wrap(body, batch.scopeOffset[scope], batch.scopeLength[scope]),
+                ByteBuffer.wrap(body, batch.spanOffset[span], batch.spanLength(span)));
     }
 }
