@@ -16,7 +16,7 @@ final class BackendWorkerProcess implements Composition {
     @Override
     public void start(Shell shell) throws IOException {
         Config config = shell.config();
-        BlockStore store = StoredBlocks.open(shell);
+        BlockStore store = StoredBlocks.openWithoutList(shell);
         SchedulerClient scheduler =
                 shell.serving(
                         "backend-scheduler-client",

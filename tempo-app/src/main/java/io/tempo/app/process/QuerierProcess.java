@@ -27,7 +27,7 @@ final class QuerierProcess implements Composition {
                         "live-store-client",
                         LiveStoreClient.open(config, owners, shell.internalToken()));
         Querier querier =
-                new Querier(StoredBlocks.open(shell), liveStores)
+                new Querier(StoredBlocks.openWithoutList(shell), liveStores)
                         .with(shell.memory().tables());
         RingMetrics.bind(owners, shell.metrics());
         PartitionPages pages = shell.partitionPages();

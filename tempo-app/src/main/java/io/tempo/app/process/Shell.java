@@ -146,6 +146,7 @@ final class Shell implements AutoCloseable {
         if (indexes == null) {
             indexes = new IndexStore(store, memory.bytes(MemoryShare.INDEX_CACHE));
             memory.addCache(MemoryShare.INDEX_CACHE, indexes::resizeCache);
+            store.onRetain(indexes::retainCached);
             indexes.bindMetrics(metrics);
         }
         return indexes;

@@ -6,6 +6,7 @@ import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.PollSettings;
+import io.tempo.core.tasks.PeriodicTask;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -33,6 +34,18 @@ final class StoredBlocks {
         return shell.serving("store", store);
     }
 
+    /** As {@link #open}, for a process that does not {@link #poll} but caches what it reads. */
+    static BlockStore openWithoutList(Shell shell) throws IOException {
+        BlockStore store = open(shell);
+        String failure = "dropping removed blocks from the caches failed";
+        shell.serving(
+                        "cache-sweep",
+                        new PeriodicTask(
+                                "cache-sweep", failure, shell.metrics(), store::retainCached))
+                .start(pollSettings(shell).interval());
+        return store;
+    }
+
     /**
      * Keeps a list of the blocks up to date.
      *
@@ -46,24 +59,11 @@ final class StoredBlocks {
             BlockList blocks,
             boolean needed,
             BooleanSupplier builds) {
-        StorageConfig.Trace trace = shell.config().storage().trace();
-        PollSettings settings =
-                new PollSettings(
-                        trace.blocklistPoll(),
-                        trace.blocklistPollConcurrency(),
-                        trace.blocklistPollTenantConcurrency(),
-                        trace.blocklistPollFallback(),
-                        trace.blocklistPollStaleTenantIndex(),
-                        Duration.ofMillis(trace.blocklistPollJitterMs()),
-                        trace.blocklistPollTolerateConsecutiveErrors(),
-                        trace.blocklistPollTolerateTenantFailures(),
-                        trace.emptyTenantDeletionEnabled(),
-                        trace.emptyTenantDeletionAge());
         BlockListPoller poller =
                 new BlockListPoller(
                         store,
                         blocks,
-                        settings,
+                        pollSettings(shell),
                         tenant -> builds.getAsBoolean(),
                         shell.clock(),
                         shell.metrics());
@@ -72,5 +72,20 @@ final class StoredBlocks {
                 "blocklist-poller",
                 poller,
                 () -> needed ? poller.unreadyReason() : Optional.empty());
+    }
+
+    private static PollSettings pollSettings(Shell shell) {
+        StorageConfig.Trace trace = shell.config().storage().trace();
+        return new PollSettings(
+                trace.blocklistPoll(),
+                trace.blocklistPollConcurrency(),
+                trace.blocklistPollTenantConcurrency(),
+                trace.blocklistPollFallback(),
+                trace.blocklistPollStaleTenantIndex(),
+                Duration.ofMillis(trace.blocklistPollJitterMs()),
+                trace.blocklistPollTolerateConsecutiveErrors(),
+                trace.blocklistPollTolerateTenantFailures(),
+                trace.emptyTenantDeletionEnabled(),
+                trace.emptyTenantDeletionAge());
     }
 }

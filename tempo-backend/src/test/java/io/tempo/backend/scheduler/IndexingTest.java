@@ -21,6 +21,8 @@ import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -252,12 +254,13 @@ class IndexingTest {
         redact(1);
         run(MINUTE);
         run(HOUR.multipliedBy(2));
-        assertThat(redaction().state()).isEqualTo(Redaction.State.DELETING);
+        assertThat(redaction().rewritten())
+                .as("other processes get their polls once they cannot read the day file any more")
+                .isNull();
         assertThat(redaction().waitingFor()).contains("index files", "access denied");
 
         world.objects.heal();
-        server.scheduler.redact();
-        server.scheduler.redact();
+        run(Duration.ZERO);
 
         assertThat(redaction().state()).isEqualTo(Redaction.State.DONE);
         assertThat(described(stored()))
@@ -282,8 +285,7 @@ class IndexingTest {
         assertThat(redaction().waitingFor()).contains("still indexing");
 
         server.scheduler.report(slow.id(), result);
-        server.scheduler.redact();
-        server.scheduler.redact();
+        run(Duration.ZERO);
 
         assertThat(redaction().state()).isEqualTo(Redaction.State.DONE);
         assertThat(described(stored())).doesNotContain(affected.blockId());
@@ -376,15 +378,44 @@ class IndexingTest {
         assertThat(described(stored())).containsExactly(blocks.getLast().blockId());
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 3, 0", "3, 1, 1"})
+    void aSizeLimitHoldsAgainstAListing(int blocksADay, int days, int dayFiles) throws IOException {
+        for (int day = 0; day < days; day++) {
+            day(5 - day, blocksADay);
+        }
+        run(MINUTE);
+        assertThat(stored().dayFiles()).hasSize(dayFiles);
+        long listed = 0;
+        for (ObjectInfo object : world.objects.list("")) {
+            boolean ofBlock = BlockStore.blockOf(object.key()).isPresent();
+            listed += ofBlock || object.key().endsWith(".idx") ? object.size() : 0;
+        }
+
+        limitSize(listed);
+        run(MINUTE);
+        assertThat(world.live()).hasSize(3);
+
+        limitSize(listed - 1);
+        for (int pass = 0; pass < 5; pass++) {
+            run(MINUTE.multipliedBy(30));
+            assertThat(world.live()).as("not restored and expired by turns").hasSize(2);
+        }
+    }
+
+    private void limitSize(long bytes) {
+        world.policies.put(
+                TENANT,
+                Simulation.keep(new RetentionPolicy(Duration.ZERO, "", List.of(), bytes, false)));
+    }
+
     @Test
     void aSizeLimitCountsIndexesAndDayFiles() throws IOException {
         long blockBytes = 0;
         for (BlockMeta block : day(3, 4)) {
             blockBytes += world.storedBytes(block);
         }
-        RetentionPolicy limit =
-                new RetentionPolicy(Duration.ZERO, "", List.of(), blockBytes, false);
-        world.policies.put(TENANT, Simulation.keep(limit));
+        limitSize(blockBytes);
         server.turn();
         assertThat(world.live()).hasSize(4);
 

@@ -147,7 +147,7 @@ final class BlockSelection {
                             try {
                                 return read.apply(each);
                             } catch (IOException e) {
-                                indexes.forget(fileOf.apply(each));
+                                indexes.failed(fileOf.apply(each), e);
                                 throw e;
                             }
                         });

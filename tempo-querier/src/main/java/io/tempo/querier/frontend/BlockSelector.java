@@ -21,6 +21,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * Finds and opens the index files of a query's blocks, and lets them exclude what cannot match.
@@ -88,22 +89,35 @@ final class BlockSelector {
             throws InterruptedException {
         BlockSelection selection = new BlockSelection(query, indexes, blocks, window, "no index");
         IndexReads reads = new IndexReads(query);
-        List<Wanted> wanted = withinMemory(wanted(reads, blocks), selection);
+        List<BlockMeta> left = add(selection, reads, wanted(reads, blocks, catalog -> catalog));
+        add(selection, reads, wanted(reads, left, all -> all.without(IndexEntry::isDayFile)));
+        return selection;
+    }
+
+    /** Opens files; returns the blocks of the day files that could not be opened. */
+    private List<BlockMeta> add(BlockSelection selection, IndexReads reads, List<Wanted> all)
+            throws InterruptedException {
+        List<BlockMeta> left = new ArrayList<>();
+        List<Wanted> wanted = withinMemory(all, selection);
         List<Optional<IndexFile>> files = reads.each(wanted, each -> indexes.open(each.entry));
         for (int i = 0; i < wanted.size(); i++) {
             Wanted each = wanted.get(i);
             each.blocks.forEach(meta -> selection.scanned(meta, BlockSelection.UNUSABLE));
             files.get(i)
                     .ifPresent(file -> selection.add(file, each.entry.isDayFile(), each.blocks));
+            if (files.get(i).isEmpty() && each.entry.isDayFile()) {
+                left.addAll(each.blocks);
+            }
         }
-        return selection;
+        return left;
     }
 
-    private List<Wanted> wanted(IndexReads reads, List<BlockMeta> blocks)
+    private List<Wanted> wanted(
+            IndexReads reads, List<BlockMeta> blocks, UnaryOperator<IndexCatalog> usable)
             throws InterruptedException {
         List<String> tenants = blocks.stream().map(BlockMeta::tenantId).distinct().toList();
         List<Optional<IndexCatalog>> catalogs =
-                reads.each(tenants, tenant -> indexes.catalog(new TenantId(tenant)));
+                reads.each(tenants, tenant -> usable.apply(indexes.catalog(new TenantId(tenant))));
         // By identity, since the hash of an entry takes all its blocks.
         IdentityHashMap<IndexEntry, Wanted> byEntry = new IdentityHashMap<>();
         for (BlockMeta meta : blocks) {

@@ -34,7 +34,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -294,6 +297,30 @@ final class IndexedQueriesTest {
                                             1)));
             search(server, explained.query(), query + " with (index=false)", START, END);
             assertThat(explained.use.scanned()).isEqualTo(Map.of("index=false", 4));
+        }
+    }
+
+    @Test
+    void aDayFileWithADamagedPageIsDeletedAndTheBlocksOwnIndexesAnswer() throws Exception {
+        IndexKit kit = new IndexKit();
+        kit.write(spans(0, START, 10).columns());
+        kit.write(spans(1, START, 10).columns());
+        kit.indexAll();
+        String key = kit.indexes.catalog(IndexKit.TENANT).dayFiles().getFirst().key();
+        byte[] bytes = kit.objects.get(key);
+        int trailer = bytes.length - 16;
+        int head = trailer - ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt(trailer);
+        Arrays.fill(bytes, 0, head, (byte) 0);
+        kit.objects.put(key, bytes);
+        try (IndexKit.Server server = kit.server()) {
+            String query = "{ span.request.id = \"1-7\" }";
+            assertThat(search(server, query)).containsExactly(traceOf(1, 7));
+            Explained explained = new Explained();
+            assertThat(search(server, explained.query(), query, START, END))
+                    .containsExactly(traceOf(1, 7));
+
+            assertThat(explained.use.excluded()).isEqualTo(1);
+            assertThat(kit.indexes.survey(IndexKit.TENANT).dayFiles()).isEmpty();
         }
     }
 

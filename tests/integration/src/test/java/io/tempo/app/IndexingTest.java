@@ -25,12 +25,16 @@ import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.gcs.GcsTestServer;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.S3TestServer;
+import io.tempo.core.testing.SharedBroker;
 import io.tempo.core.testing.TestSpans;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,6 +45,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.UUID;
+import java.util.regex.Pattern;
 
 /** Blocks that were there before get indexes and a day file, in every mode and store. */
 @Timeout(300)
@@ -109,6 +114,91 @@ class IndexingTest {
         awaitDayFile();
     }
 
+    @Test
+    void noCacheHasAnythingOnceARedactionIsDone() throws Exception {
+        writeBlocks("backend: local, local: {path: '" + folder.resolve("blocks") + "'}");
+        TempoProcess process = start("all", "");
+        answersFromIndexes(process);
+        scan(process);
+        assertThat(filledCaches(process))
+                .contains("index", "frontend-search", "parquet-columns", "parquet-footer", "bloom");
+
+        redactAll(process);
+
+        assertThat(filledCaches(process)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"redaction", "retention"})
+    @ResourceLock(SharedBroker.LOCK)
+    void separateComponentsDropWhatTheyHaveCachedOfRemovedBlocks(String cause) throws Exception {
+        writeBlocks("backend: local, local: {path: '" + folder.resolve("blocks") + "'}");
+        String kafka =
+                "ingest: {kafka: {address: '%s', topic: %s, auto_create_topic_default_partitions: 1}}\n"
+                        .formatted(SharedBroker.get().address(), "caches-" + cause);
+        start("distributor", kafka); // creates the topic
+        TempoProcess scheduler = start("backend-scheduler", kafka);
+        TempoProcess worker = start("backend-worker", kafka, scheduler.grpcPort());
+        TempoProcess frontend = start("query-frontend", kafka);
+        String pull =
+                "querier: {frontend_worker: {frontend_address: 'localhost:%d'}}"
+                        .formatted(frontend.grpcPort());
+        TempoProcess querier = start("querier", kafka + pull);
+        awaitDayFile();
+        Eventually.passes(
+                "the caches are filled",
+                () -> {
+                    scan(frontend);
+                    assertThat(filledCaches(frontend)).contains("index", "frontend-search");
+                    assertThat(filledCaches(querier)).contains("parquet-columns", "parquet-footer");
+                });
+
+        if (cause.equals("redaction")) {
+            redactAll(scheduler);
+        } else {
+            opened.remove(scheduler);
+            scheduler.close();
+            start(
+                    "backend-scheduler",
+                    kafka + "overrides: {defaults: {compaction: {block_retention: 1h}}}");
+        }
+
+        for (TempoProcess process : List.of(frontend, querier, worker)) {
+            Eventually.passes("it has polled", () -> assertThat(filledCaches(process)).isEmpty());
+        }
+    }
+
+    /** Asks what no index answers. */
+    private static void scan(TempoProcess process) throws Exception {
+        try (TempoClient client = new TempoClient(process.httpPort(), 0)) {
+            client.json(
+                    "/api/search?start=%d&end=%d&q=%s"
+                            .formatted(
+                                    DAY.getEpochSecond(),
+                                    DAY.getEpochSecond() + 86_400,
+                                    TestTempo.encode("{ name =~ \"secret|GET\" }")));
+        }
+    }
+
+    private static void redactAll(TempoProcess process) {
+        String url = "--url=http://localhost:" + process.httpPort();
+        assertThat(Outcome.of("redact", "{ }", "--yes", url).code()).isZero();
+        Eventually.passes(
+                "the redaction is done",
+                () -> assertThat(Outcome.of("redact", url).out()).contains("gone"));
+    }
+
+    /** The roles of the caches that are not empty. */
+    private static List<String> filledCaches(TempoProcess process) throws Exception {
+        try (TempoClient client = new TempoClient(process.httpPort(), 0)) {
+            return Pattern.compile("tempodb_cache_bytes\\{role=\"(.+)\"} [1-9]")
+                    .matcher(client.get("/metrics").body())
+                    .results()
+                    .map(match -> match.group(1))
+                    .toList();
+        }
+    }
+
     private LoadedConfig config(String target, String more, int schedulerPort) {
         String yaml =
                 """
@@ -119,7 +209,7 @@ class IndexingTest {
                   grpc_listen_address: localhost
                   grpc_listen_port: 0
                 distributor: {receivers: {otlp: {protocols: {http: {endpoint: "localhost:0"}}}}}
-                live_store: {wal: {path: '%s'}}
+                live_store: {wal: {path: '%s'}, complete_block_timeout: 1s, block_reclaim_grace: 0s}
                 backend_worker:
                   backend_scheduler_addr: localhost:%d
                   backoff: {max_period: 200ms}

@@ -91,9 +91,6 @@ final class TenantIndexing {
         String reason = result instanceof BlockJobResult.Failed(String text) ? text : "";
         if (result instanceof BlockJobResult.Indexed(List<IndexEntry> made, String problem)) {
             files.add(made);
-            if (job.operation() instanceof BlockJob.IndexBlocks) {
-                job.inputs().forEach(parts.sizes()::indexed);
-            }
             made.forEach(file -> file.blocks().forEach(left::remove));
             reason = problem;
         }
@@ -147,6 +144,7 @@ final class TenantIndexing {
         }
         if (files.catalog().isPresent()) {
             files.update(known, !parts.compaction().dropsTraces(tenant), monotonic());
+            parts.sizes().indexed(tenant, files.catalog().orElseThrow(), known.blocks());
             failures.keySet().retainAll(known.blocks().ids());
         }
     }

@@ -256,6 +256,11 @@ public final class RedactionRun {
     private Optional<String> hide(Redaction redaction) throws IOException {
         boolean immediate = context.settings().monolithic();
         if (redaction.rewritten() == null) {
+            // First, or other processes could cache a day file again after their last poll.
+            Optional<String> obstacle = parts.indexes().erase(tenant, clean);
+            if (obstacle.isPresent()) {
+                return obstacle;
+            }
             parts.refresh().run(); // writes the tenant index that other processes read
             change(r -> r.rewrittenAt(context.time().now()));
             return Optional.empty();

@@ -1,11 +1,14 @@
 package io.tempo.backend.scheduler.state;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexCatalog;
+import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.blocks.TenantBlocks;
 
 import java.io.IOException;
 import java.util.Collection;
@@ -13,16 +16,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
  * The bytes that blocks take in the store. A meta gives only the size of the Parquet file; the
- * other files are found by listing, once for each block and once more when it gets an index.
- * Thread-safe.
- *
- * <p>An index counts twice, the second time for its part of a day file. That does not depend on
- * whether the day file exists, or a size limit would expire and restore blocks by turns.
+ * other files are found by listing, once for each block. Its index and its share of day files come
+ * from the tenant's catalog. Thread-safe.
  */
 public final class BlockSizes {
 
@@ -36,8 +37,8 @@ public final class BlockSizes {
     /** Bytes by tenant, and by the prefix of a block's keys. */
     private final Map<String, Map<String, Long>> measured = new ConcurrentHashMap<>();
 
-    /** The prefixes of measured blocks that have got an index since. */
-    private final Set<String> grown = ConcurrentHashMap.newKeySet();
+    /** Bytes of index files, by tenant and block. */
+    private final Map<String, Map<UUID, Long>> indexes = new ConcurrentHashMap<>();
 
     public BlockSizes(ObjectStore objects) {
         this.objects = objects;
@@ -53,8 +54,7 @@ public final class BlockSizes {
         Map<String, Long> known =
                 measured.computeIfAbsent(tenant.value(), _ -> new ConcurrentHashMap<>());
         known.keySet().retainAll(folders);
-        List<String> unknown =
-                folders.stream().filter(f -> grown.remove(f) || !known.containsKey(f)).toList();
+        List<String> unknown = folders.stream().filter(f -> !known.containsKey(f)).toList();
         Concurrently.forEach(
                 unknown.size() > MAX_FOLDER_LISTINGS ? List.of(tenant.value() + "/") : unknown,
                 PARALLEL_LISTINGS,
@@ -65,30 +65,37 @@ public final class BlockSizes {
         Map<String, Long> bytes = new HashMap<>();
         for (ObjectInfo object : objects.list(prefix)) {
             String key = object.key();
-            long size = object.size() * (key.endsWith('/' + IndexStore.BLOCK_INDEX) ? 2 : 1);
+            long size = key.endsWith('/' + IndexStore.BLOCK_INDEX) ? 0 : object.size();
             bytes.merge(key.substring(0, key.lastIndexOf('/') + 1), size, Long::sum);
         }
         return bytes;
     }
 
-    /** Notes that a block has got an index, so that it is measured again. */
-    public void indexed(BlockMeta block) {
-        if (measured.getOrDefault(block.tenantId(), Map.of()).containsKey(folder(block))) {
-            grown.add(folder(block));
+    /** Takes a tenant's index files. A day file is divided among its blocks that are not merged. */
+    public void indexed(TenantId tenant, IndexCatalog catalog, TenantBlocks blocks) {
+        Map<UUID, Long> bytes = new HashMap<>();
+        for (IndexEntry file : catalog.entries()) {
+            List<UUID> members = file.blocks().stream().filter(b -> !blocks.isReplaced(b)).toList();
+            for (int i = 0; i < members.size(); i++) {
+                bytes.merge(members.get(i), (file.size() + i) / members.size(), Long::sum);
+            }
         }
+        indexes.put(tenant.value(), bytes);
     }
 
     /** Forgets the tenants that no longer exist. */
     public void retain(Collection<TenantId> tenants) {
-        measured.keySet()
-                .retainAll(tenants.stream().map(TenantId::value).collect(Collectors.toSet()));
-        grown.removeIf(f -> measured.values().stream().noneMatch(known -> known.containsKey(f)));
+        Set<String> names = tenants.stream().map(TenantId::value).collect(Collectors.toSet());
+        measured.keySet().retainAll(names);
+        indexes.keySet().retainAll(names);
     }
 
-    /** The bytes of all files of a measured block; of any other, those of its Parquet file. */
+    /** The bytes of all files of a measured block; of any other, its Parquet and index files. */
     public long of(BlockMeta block) {
         return measured.getOrDefault(block.tenantId(), Map.of())
-                .getOrDefault(folder(block), block.size());
+                        .getOrDefault(folder(block), block.size())
+                + indexes.getOrDefault(block.tenantId(), Map.of())
+                        .getOrDefault(block.blockId(), 0L);
     }
 
     /** The sum of {@link #of(BlockMeta)}. */

@@ -27,13 +27,13 @@ import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -288,9 +288,7 @@ public final class IndexStore {
         } else {
             objects.put(key, catalog.encode());
         }
-        ReadCatalog before = cache.find(key, CATALOG, ReadCatalog.class);
         cache.forget(key, CATALOG);
-        forgetRemoved(before, catalog);
     }
 
     /**
@@ -307,15 +305,14 @@ public final class IndexStore {
             cache.forget(key, CATALOG);
         }
         try {
-            return cache.get(key, CATALOG, ReadCatalog.class, () -> read(tenant, key, before))
-                    .catalog;
+            return cache.get(key, CATALOG, ReadCatalog.class, () -> read(tenant, key)).catalog;
         } catch (IOException e) {
             log.debug("reading {} failed: {}", key, e.getMessage());
             return IndexCatalog.EMPTY;
         }
     }
 
-    private ReadCatalog read(TenantId tenant, String key, ReadCatalog before) throws IOException {
+    private ReadCatalog read(TenantId tenant, String key) throws IOException {
         IndexCatalog catalog = IndexCatalog.EMPTY;
         try {
             catalog = IndexCatalog.decode(tenant.value(), objects.get(key));
@@ -328,18 +325,16 @@ public final class IndexStore {
             warnings.warn(
                     CATALOG, "reading {} failed, queries scan the blocks: {}", key, e.getMessage());
         }
-        forgetRemoved(before, catalog);
         return new ReadCatalog(catalog, System.nanoTime());
     }
 
-    /** Values of deleted spans must not stay in memory. */
-    private void forgetRemoved(ReadCatalog before, IndexCatalog now) {
-        if (before != null) {
-            Set<String> removed = new HashSet<>();
-            before.catalog.entries().forEach(entry -> removed.add(entry.key()));
-            now.entries().forEach(entry -> removed.remove(entry.key()));
-            cache.forget(removed);
-        }
+    /** Drops what is cached of files that were made from other blocks than these. */
+    public void retainCached(BiPredicate<TenantId, UUID> live) {
+        cache.retain(
+                file -> {
+                    TenantId tenant = new IndexEntry(file.key(), 0, List.of()).tenant();
+                    return file.members().stream().allMatch(m -> live.test(tenant, m.block()));
+                });
     }
 
     // ---- reading ----
@@ -357,8 +352,18 @@ public final class IndexStore {
                 () -> IndexFile.open(entry.key(), objects.open(entry.key(), entry.size()), cache));
     }
 
-    /** Drops what is cached of a file that could not be read: it may have been made again. */
-    public void forget(IndexFile file) {
+    /**
+     * Drops what is cached of a file that could not be read: it may have been made again. A damaged
+     * one is deleted, so that the scheduler misses it at its next listing.
+     */
+    public void failed(IndexFile file, IOException failure) {
         cache.forget(Set.of(file.key()));
+        if (failure instanceof DamagedIndexException damage) {
+            try {
+                discard(damage);
+            } catch (IOException e) {
+                warnings.warn(file.key(), "cannot delete {}: {}", file.key(), e.getMessage());
+            }
+        }
     }
 }

@@ -14,6 +14,9 @@ final class TokensFile {
 
     private static final Logger log = LoggerFactory.getLogger(TokensFile.class);
 
+    /** A file that differs at so many reads in a row is generated anew all the time. */
+    private static final int MAX_UNSETTLED_READS = 5;
+
     private final String path;
     private final boolean multitenancy;
     private volatile TokenList tokens;
@@ -23,6 +26,9 @@ final class TokensFile {
 
     /** The content at the last read. Guarded by this. */
     private String lastRead;
+
+    /** Reads in a row that found a version which removes tokens. Guarded by this. */
+    private int unsettledReads;
 
     /**
      * Reads the file.
@@ -42,7 +48,8 @@ final class TokensFile {
 
     /**
      * Reads the file again. A version that removes tokens takes effect once two reads in a row have
-     * found it, because a file that is being written looks like one with fewer tokens.
+     * found it, because a file that is being written looks like one with fewer tokens; or at the
+     * fifth read, if the file keeps changing.
      *
      * @throws IOException if it cannot be read or has a mistake; the previous tokens stay
      */
@@ -51,6 +58,7 @@ final class TokensFile {
             String before = lastRead;
             lastRead = ConfigLoader.readFile(path);
             if (lastRead.equals(text)) {
+                unsettledReads = 0;
                 return;
             }
             TokenList read = TokenList.parse(path, lastRead, multitenancy);
@@ -58,7 +66,9 @@ final class TokensFile {
                 TokenList.requireExplicitList(path, lastRead);
             }
             if (lastRead.equals(before)
-                    || read.byHash().keySet().containsAll(tokens.byHash().keySet())) {
+                    || read.byHash().keySet().containsAll(tokens.byHash().keySet())
+                    || ++unsettledReads == MAX_UNSETTLED_READS) {
+                unsettledReads = 0;
                 tokens = read;
                 text = lastRead;
                 log.info("reloaded {} tokens from {}", tokens.byHash().size(), path);

@@ -144,6 +144,18 @@ class AuthenticatorTest {
     }
 
     @Test
+    void aFileThatDiffersAtEveryReadStillRevokes() throws IOException {
+        TokensFile tokens = new TokensFile(write("first", Instant.MAX).toString(), true);
+        for (int read = 1; read <= 5; read++) {
+            assertThat(tokens.find(TokenSecrets.sha256("first"))).isPresent();
+            write("version " + read, Instant.MAX);
+            tokens.reload();
+        }
+        assertThat(tokens.find(TokenSecrets.sha256("first"))).isEmpty();
+        assertThat(tokens.find(TokenSecrets.sha256("version 5"))).isPresent();
+    }
+
+    @Test
     void aHalfWrittenFileRevokesNothing() throws IOException {
         Path file = write("first", Instant.MAX);
         TokensFile tokens = new TokensFile(file.toString(), true);

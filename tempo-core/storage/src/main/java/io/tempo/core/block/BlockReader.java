@@ -76,7 +76,7 @@ public final class BlockReader {
                             + meta.size());
         }
         try {
-            ParquetFile file = ParquetFile.open(data, meta.footerSize(), cache);
+            ParquetFile file = ParquetFile.open(data, meta.footerSize(), cache, source);
             return new BlockReader(meta, source, name, schema(meta, file, cache), file);
         } catch (IOException | IllegalArgumentException e) {
             throw new IOException(dataName + ": " + e.getMessage(), e);

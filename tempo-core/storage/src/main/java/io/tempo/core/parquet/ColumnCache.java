@@ -48,6 +48,11 @@ public final class ColumnCache {
         }
     }
 
+    /** Stands for a file whose parts are dropped once nobody keeps it open. */
+    public interface Owner {
+        boolean isOpen();
+    }
+
     /** A larger part is not kept, whatever the limit. */
     private static final int MAX_PART_BYTES = 1 << 28;
 
@@ -139,6 +144,11 @@ public final class ColumnCache {
         if (weight <= Math.min(MAX_PART_BYTES, maxBytes)) {
             parts.put(new Key(file, kind, part), new Part(content, (int) weight));
         }
+    }
+
+    /** Drops the parts of files whose {@link Owner} has closed them. Visits all parts. */
+    public void dropClosed() {
+        parts.asMap().keySet().removeIf(key -> key.file instanceof Owner file && !file.isOpen());
     }
 
     /** How often a part of the kind was asked for and found. */

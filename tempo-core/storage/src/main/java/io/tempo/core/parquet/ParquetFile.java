@@ -56,15 +56,16 @@ public final class ParquetFile {
      *     after it; 0 if unknown. A hint that is too small costs one more read
      */
     public static ParquetFile open(RangeReader reader, int footerSizeHint) throws IOException {
-        return open(reader, footerSizeHint, new ColumnCache(OWN_CACHE_BYTES));
+        return open(reader, footerSizeHint, new ColumnCache(OWN_CACHE_BYTES), reader);
     }
 
-    /** Likewise; keeps what it decodes in a cache that other files may share. */
-    public static ParquetFile open(RangeReader source, int footerSizeHint, ColumnCache cache)
+    /** Likewise; keeps what it decodes in a cache that other files may share, under an owner. */
+    public static ParquetFile open(
+            RangeReader source, int footerSizeHint, ColumnCache cache, Object owner)
             throws IOException {
-        RangeReader reader = WholeFileReader.of(source, cache);
+        KeptParts kept = new KeptParts(cache, owner);
+        RangeReader reader = WholeFileReader.of(source, kept);
         Footer footer = Footer.read(reader, footerSizeHint, cache::schema);
-        KeptParts kept = new KeptParts(cache, new Object());
         ParquetFile file = new ParquetFile(footer, kept, reader, ReadGate.OPEN);
         file.fetcher.count(footer.size());
         return file;

@@ -18,18 +18,18 @@ final class WholeFileReader implements RangeReader {
     private static final int LEAST_IN_CACHE = 16;
 
     private final RangeReader file;
-    private final ColumnCache cache;
+    private final KeptParts kept;
 
-    private WholeFileReader(RangeReader file, ColumnCache cache) {
+    private WholeFileReader(RangeReader file, KeptParts kept) {
         this.file = file;
-        this.cache = cache;
+        this.kept = kept;
     }
 
     /** The same file, read with one request if it is small enough. */
-    static RangeReader of(RangeReader file, ColumnCache cache) {
+    static RangeReader of(RangeReader file, KeptParts kept) {
         boolean small = file.size() <= file.bytesReadWhole();
-        return small && file.size() <= cache.maxBytes() / LEAST_IN_CACHE
-                ? new WholeFileReader(file, cache)
+        return small && file.size() <= kept.cache().maxBytes() / LEAST_IN_CACHE
+                ? new WholeFileReader(file, kept)
                 : file;
     }
 
@@ -48,7 +48,7 @@ final class WholeFileReader implements RangeReader {
 
     /** All of the file; the gate is passed only if it is not cached. */
     ByteBuffer content(ReadGate gate) throws IOException {
-        ByteBuffer content = cache.get(this, Kind.FILE, 0, ByteBuffer.class);
+        ByteBuffer content = kept.get(Kind.FILE, 0, ByteBuffer.class);
         if (content == null) {
             gate.beforeRead(size());
             try {
@@ -56,7 +56,7 @@ final class WholeFileReader implements RangeReader {
             } finally {
                 gate.afterRead();
             }
-            cache.put(this, Kind.FILE, 0, content, content.limit());
+            kept.put(Kind.FILE, 0, content, content.limit());
         }
         return content;
     }

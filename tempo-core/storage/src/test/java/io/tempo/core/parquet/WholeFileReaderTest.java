@@ -44,7 +44,7 @@ class WholeFileReaderTest {
 
     @Test
     void allRangesComeFromOneRead() throws IOException {
-        RangeReader file = WholeFileReader.of(remote(SIZE), new ColumnCache(1 << 20));
+        RangeReader file = whole(remote(SIZE), new ColumnCache(1 << 20));
         for (int from = 0; from <= SIZE; from += 50) {
             ByteBuffer range = file.read(from, SIZE - from);
             assertThat(range.position()).isZero();
@@ -61,10 +61,10 @@ class WholeFileReaderTest {
     @Test
     void aFileThatWasForgottenIsReadAgain() throws IOException {
         ColumnCache cache = new ColumnCache(20 * SIZE);
-        RangeReader file = WholeFileReader.of(remote(SIZE), cache);
+        RangeReader file = whole(remote(SIZE), cache);
         for (int i = 0; i < 100; i++) {
             assertThat(file.read(i, 1).get(0)).isEqualTo(bytes[i]);
-            WholeFileReader.of(remote(SIZE), cache).read(0, 1);
+            whole(remote(SIZE), cache).read(0, 1);
         }
         assertThat(cache.bytes()).isBetween((long) SIZE, 20L * SIZE);
         assertThat(cache.evictions(ColumnCache.Kind.FILE)).isPositive();
@@ -73,17 +73,21 @@ class WholeFileReaderTest {
     @Test
     void largeFilesAndThoseThatWouldFillTheCacheAreReadInRanges() {
         RangeReader large = remote(SIZE - 1);
-        assertThat(WholeFileReader.of(large, new ColumnCache(1 << 20))).isSameAs(large);
+        assertThat(whole(large, new ColumnCache(1 << 20))).isSameAs(large);
         RangeReader small = remote(SIZE);
-        assertThat(WholeFileReader.of(small, new ColumnCache(2 * SIZE))).isSameAs(small);
-        assertThat(WholeFileReader.of(small, new ColumnCache(0))).isSameAs(small);
+        assertThat(whole(small, new ColumnCache(2 * SIZE))).isSameAs(small);
+        assertThat(whole(small, new ColumnCache(0))).isSameAs(small);
     }
 
     @Test
     void aRangeBeyondTheEndIsRefused() {
-        RangeReader file = WholeFileReader.of(remote(SIZE), new ColumnCache(1 << 20));
+        RangeReader file = whole(remote(SIZE), new ColumnCache(1 << 20));
         assertThatThrownBy(() -> file.read(SIZE - 1, 2))
                 .isInstanceOf(EOFException.class)
                 .hasMessage("ends at 1000");
+    }
+
+    private static RangeReader whole(RangeReader file, ColumnCache cache) {
+        return WholeFileReader.of(file, new KeptParts(cache, new Object()));
     }
 }

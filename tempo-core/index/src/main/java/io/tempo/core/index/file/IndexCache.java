@@ -4,8 +4,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.storage.blocks.SharedReads;
 
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 
 /** Catalogs, heads and decoded pages of index files, within one budget. Thread-safe. */
 public final class IndexCache {
@@ -44,6 +46,15 @@ public final class IndexCache {
         if (!objects.isEmpty()) {
             reads.forget(key -> objects.contains(key.object));
         }
+    }
+
+    /** Drops all but the items of some files; pages stay only with their file's head. */
+    public void retain(Predicate<IndexFile> wanted) {
+        Set<String> kept = new HashSet<>();
+        reads.values()
+                .filter(value -> value instanceof IndexFile file && wanted.test(file))
+                .forEach(file -> kept.add(((IndexFile) file).key()));
+        reads.forget(key -> !kept.contains(key.object));
     }
 
     /** Sets the limit in bytes, and evicts what exceeds it. */

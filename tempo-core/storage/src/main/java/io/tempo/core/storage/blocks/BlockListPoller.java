@@ -133,6 +133,8 @@ public final class BlockListPoller implements AutoCloseable {
             failures = Math.min(failures + 1, FAILURES);
             list.aged(ages);
             throw e;
+        } finally {
+            store.retainCached((t, block) -> list.isCurrent(t) && list.blocks(t).isLive(block));
         }
     }
 
@@ -189,7 +191,6 @@ public final class BlockListPoller implements AutoCloseable {
                 now.live().stream().filter(meta -> !before.contains(meta.blockId())).toList();
         before.removeAll(now.ids());
         list.update(tenant, added, before, now.compacted(), before);
-        before.forEach(block -> store.forget(tenant, block));
     }
 
     private void pollTenants() throws IOException {
@@ -226,7 +227,6 @@ public final class BlockListPoller implements AutoCloseable {
     }
 
     private void take(TenantId tenant, TenantPoll.Result result) {
-        forgetGone(tenant, result.blocks());
         list.polled(tenant, result.blocks(), result.damaged(), result.asOf());
         metrics.length(tenant, list.blocks(tenant).live().size());
     }
@@ -259,13 +259,6 @@ public final class BlockListPoller implements AutoCloseable {
                 LOG.warn("polling tenant {} failed, trying again: {}", tenant, e.getMessage());
             }
         }
-    }
-
-    /** Readers of blocks that have vanished are of no more use. */
-    private void forgetGone(TenantId tenant, TenantBlocks now) {
-        Set<UUID> gone = list.blocks(tenant).ids();
-        gone.removeAll(now.ids());
-        gone.forEach(block -> store.forget(tenant, block));
     }
 
     /** Stops polling; waits for a poll that is running, for a few seconds at most. */

@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -32,6 +33,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 
 /**
  * The blocks of an object store: {@code <tenant>/<block>/<object>}, as Tempo lays them out. A block
@@ -61,6 +65,8 @@ public final class BlockStore implements AutoCloseable {
     private final ColumnCache columns;
     private final SharedReads<BlockKey, BlockReader> readers;
     private final SharedReads<ShardKey, BloomShard> blooms;
+    private final List<Consumer<BiPredicate<TenantId, UUID>>> otherCaches =
+            new CopyOnWriteArrayList<>();
 
     /** A block and its place. */
     private record BlockKey(String tenant, UUID block) {}
@@ -291,7 +297,37 @@ public final class BlockStore implements AutoCloseable {
         blooms.forget(shard -> shard.block.equals(key));
     }
 
-    private final class Source implements BlockSource {
+    /** Drops all that is cached of other blocks than these: it has values of deleted spans. */
+    public void retainCached(BiPredicate<TenantId, UUID> live) {
+        readers.forget(key -> !live.test(new TenantId(key.tenant), key.block));
+        blooms.forget(key -> !live.test(new TenantId(key.block.tenant), key.block.block));
+        columns.dropClosed();
+        otherCaches.forEach(cache -> cache.accept(live));
+    }
+
+    /**
+     * As {@link #retainCached(BiPredicate)}, for a process without a block list. Reads the index of
+     * each tenant of which something is cached; if that fails, nothing of the tenant stays.
+     */
+    public void retainCached() {
+        Map<TenantId, TenantBlocks> lists = new HashMap<>();
+        retainCached((tenant, block) -> lists.computeIfAbsent(tenant, this::listed).isLive(block));
+    }
+
+    private TenantBlocks listed(TenantId tenant) {
+        try {
+            return readIndex(tenant).blocks();
+        } catch (IOException e) {
+            return TenantBlocks.NONE;
+        }
+    }
+
+    /** Adds a cache that follows {@link #retainCached(BiPredicate)}. */
+    public void onRetain(Consumer<BiPredicate<TenantId, UUID>> cache) {
+        otherCaches.add(cache);
+    }
+
+    private final class Source implements BlockSource, ColumnCache.Owner {
         private final BlockKey block;
         private final String folder;
         private final RangeReader data;
@@ -300,6 +336,11 @@ public final class BlockStore implements AutoCloseable {
             block = new BlockKey(meta.tenantId(), meta.blockId());
             folder = meta.tenantId() + '/' + meta.blockId() + '/';
             data = objects.open(folder + DATA, meta.size());
+        }
+
+        @Override
+        public boolean isOpen() {
+            return readers.find(block) != null;
         }
 
         @Override
@@ -412,6 +453,7 @@ public final class BlockStore implements AutoCloseable {
             objects.delete(object.key());
         }
         forget(tenant, block);
+        columns.dropClosed();
     }
 
     // ---- tenant indexes ----

@@ -6,12 +6,14 @@ import io.micrometer.core.instrument.MeterRegistry;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /**
  * What was read of objects, kept within a number of bytes. Whoever asks first reads; those who ask
@@ -94,6 +96,11 @@ public final class SharedReads<K, V> {
     public V find(K key) {
         Read shared = reads.policy().getIfPresentQuietly(key);
         return shared != null && shared.state() == Future.State.SUCCESS ? shared.resultNow() : null;
+    }
+
+    /** The values that are kept now. */
+    public Stream<V> values() {
+        return reads.asMap().keySet().stream().map(this::find).filter(Objects::nonNull);
     }
 
     private static IOException failure(Throwable cause) {
