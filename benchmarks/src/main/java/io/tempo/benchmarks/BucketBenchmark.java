@@ -32,6 +32,26 @@ public final class BucketBenchmark implements Callable<Integer> {
 
     private static final Duration QUIET = Duration.ofMillis(500);
 
+    /** Blocks are neither merged nor deleted, so that every server gets the same. */
+    private static final String SETTINGS =
+            """
+            query_frontend:
+              query_end_cutoff: 0s
+              search:
+                max_duration: 0s
+              metrics:
+                max_duration: 0s
+            backend_scheduler:
+              local_work_path: work
+              provider:
+                compaction:
+                  compaction:
+                    max_compaction_objects: 1
+            backend_worker:
+              compaction:
+                block_retention: 87600h
+            """;
+
     @Parameters(
             paramLabel = "COMMAND",
             arity = "0..*",
@@ -82,7 +102,7 @@ public final class BucketBenchmark implements Callable<Integer> {
         try (SlowBucket bucket =
                         new SlowBucket(folder.resolve("bucket"), Duration.ofMillis(delayMillis));
                 ServerSetup setup =
-                        ServerSetup.create(command, folder.resolve("server"), storage(bucket))) {
+                        ServerSetup.inBucket(command, folder.resolve("server"), bucket, SETTINGS)) {
             if (settle) {
                 try (MeasuredServer server = setup.start()) {
                     server.awaitIdle();
@@ -106,41 +126,6 @@ public final class BucketBenchmark implements Callable<Integer> {
         System.out.printf(
                 "%,d spans of %d days in %d blocks%n", data.spans(), data.days(), data.blocks());
         return data;
-    }
-
-    /** Blocks are neither merged nor deleted, so that every server gets the same. */
-    private static String storage(SlowBucket bucket) {
-        return """
-        storage:
-          trace:
-            backend: s3
-            wal:
-              path: wal
-            s3:
-              endpoint: 127.0.0.1:%d
-              bucket: %s
-              region: us-east-1
-              access_key: benchmark
-              secret_key: benchmark
-              insecure: true
-              forcepathstyle: true
-        query_frontend:
-          query_end_cutoff: 0s
-          search:
-            max_duration: 0s
-          metrics:
-            max_duration: 0s
-        backend_scheduler:
-          local_work_path: work
-          provider:
-            compaction:
-              compaction:
-                max_compaction_objects: 1
-        backend_worker:
-          compaction:
-            block_retention: 87600h
-        """
-                .formatted(bucket.port(), SlowBucket.NAME);
     }
 
     /** One run through the questions. */

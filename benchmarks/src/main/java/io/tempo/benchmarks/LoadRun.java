@@ -35,21 +35,22 @@ record LoadRun(long seed, long startSeconds, long endSeconds, long spans, double
      *
      * @param jar {@code tempo.jar}
      * @param otlp {@code http://localhost:4318}
+     * @param more further arguments of the load generator
      */
-    static LoadRun send(Path jar, URI otlp, long seed, long spans)
+    static LoadRun send(Path jar, URI otlp, long seed, long spans, String... more)
             throws IOException, InterruptedException {
         long start = Instant.now().getEpochSecond();
-        Process process =
+        ProcessBuilder builder =
                 new ProcessBuilder(
-                                "java",
-                                "-jar",
-                                jar.toString(),
-                                "loadgen",
-                                "--endpoint=" + otlp.getHost() + ":" + otlp.getPort(),
-                                "--seed=" + seed,
-                                "--spans=" + spans)
-                        .redirectErrorStream(true)
-                        .start();
+                        "java",
+                        "-jar",
+                        jar.toString(),
+                        "loadgen",
+                        "--endpoint=" + otlp.getHost() + ":" + otlp.getPort(),
+                        "--seed=" + seed,
+                        "--spans=" + spans);
+        builder.command().addAll(List.of(more));
+        Process process = builder.redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         Matcher report = REPORT.matcher(output);
         if (process.waitFor() != 0 || !report.find()) {

@@ -48,6 +48,10 @@ final class ServerApi implements AutoCloseable {
         this.otlp = otlp;
     }
 
+    URI otlp() {
+        return otlp;
+    }
+
     /** Whether the server accepts spans and queries. */
     boolean isReady() throws InterruptedException {
         HttpRequest nothing =

@@ -32,7 +32,7 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
               query_end_cutoff: 0s
             """;
 
-    private static String yaml(int httpPort, int grpcPort, int otlpPort) {
+    private static String yaml(int httpPort, int grpcPort, int otlpPort, String processors) {
         return """
         multitenancy_enabled: true
         server:
@@ -59,9 +59,9 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
             global:
               max_bytes_per_trace: 0
             metrics_generator:
-              processors: [span-metrics, service-graphs]
+              processors: [%s]
         """
-                .formatted(httpPort, grpcPort, otlpPort);
+                .formatted(httpPort, grpcPort, otlpPort, processors);
     }
 
     /**
@@ -70,16 +70,38 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
      * @param program the server's command without a configuration: {@code java -jar tempo.jar}
      */
     static ServerSetup create(List<String> program, Path folder) throws IOException {
-        return create(program, folder, LOCAL_STORAGE);
+        return create(program, folder, "span-metrics, service-graphs", LOCAL_STORAGE);
     }
 
     /**
-     * Likewise, with other storage.
+     * Likewise, with a bucket as storage and without the metrics-generator.
      *
-     * @param storage YAML with the blocks {@code storage} and {@code query_frontend}
+     * @param more further top-level blocks of YAML
      */
-    static ServerSetup create(List<String> program, Path folder, String storage)
+    static ServerSetup inBucket(List<String> program, Path folder, SlowBucket bucket, String more)
             throws IOException {
+        String storage =
+                """
+                storage:
+                  trace:
+                    backend: s3
+                    wal:
+                      path: wal
+                    s3:
+                      endpoint: 127.0.0.1:%d
+                      bucket: %s
+                      region: us-east-1
+                      access_key: benchmark
+                      secret_key: benchmark
+                      insecure: true
+                      forcepathstyle: true
+                """
+                        .formatted(bucket.port(), SlowBucket.NAME);
+        return create(program, folder, "", storage + more);
+    }
+
+    private static ServerSetup create(
+            List<String> program, Path folder, String processors, String more) throws IOException {
         Path yaml = Files.createDirectories(folder).resolve("tempo.yaml").toAbsolutePath();
         List<String> command = new ArrayList<>(absolute(program));
         command.add("-config.file=" + yaml);
@@ -88,7 +110,8 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
                 ServerSocket otlp = freePort()) {
             Files.writeString(
                     yaml,
-                    yaml(http.getLocalPort(), grpc.getLocalPort(), otlp.getLocalPort()) + storage);
+                    yaml(http.getLocalPort(), grpc.getLocalPort(), otlp.getLocalPort(), processors)
+                            + more);
             return new ServerSetup(command, folder, new ServerApi(uri(http), uri(otlp)));
         }
     }
