@@ -193,7 +193,7 @@ final class MergeQueue {
         Set<BlockMeta> merged = new HashSet<>();
         List<BlockMeta> mergeable =
                 free.stream().filter(block -> !keptApart.contains(block.blockId())).toList();
-        for (List<BlockMeta> inputs : select(mergeable, policy, retentionSince)) {
+        for (List<BlockMeta> inputs : select(live, mergeable, policy, retentionSince)) {
             BlockMeta last = Collections.max(inputs, Comparator.comparing(BlockMeta::endTime));
             Lifetime lifetime = policy.retention().of(last, retentionSince);
             merges.add(new Merge(tenant, inputs, lifetime.expired(asOf), asOf));
@@ -220,34 +220,39 @@ final class MergeQueue {
             return List.of();
         }
         Set<UUID> excluded = state.excluded(context.time().now());
+        List<BlockMeta> live = context.blocks().blocks(tenant).live();
         List<BlockMeta> free =
-                context.blocks().blocks(tenant).live().stream()
+                live.stream()
                         .filter(b -> !excluded.contains(b.blockId()))
                         .filter(b -> !keptApart.contains(b.blockId()))
                         .toList();
-        return select(free, policy, state.retention().since()).stream()
+        return select(live, free, policy, state.retention().since()).stream()
                 .flatMap(List::stream)
                 .map(BlockMeta::blockId)
                 .toList();
     }
 
+    /** Selects merges of those of a tenant's live blocks that are free. */
     private List<List<BlockMeta>> select(
-            List<BlockMeta> blocks, CompactionPolicy policy, Instant retentionSince) {
+            List<BlockMeta> live, List<BlockMeta> free, CompactionPolicy policy, Instant since) {
         MergeLimits limits = context.settings().limits();
         if (!policy.window().isZero()) {
             limits = limits.withWindow(policy.window());
         }
         Instant now = context.time().now();
-        if (!hasManyBlocks) {
-            return MergeSelection.select(blocks, limits, retentionSince, now);
+        List<List<BlockMeta>> merges = new ArrayList<>();
+        List<BlockMeta> large = free;
+        if (hasManyBlocks) {
+            WideWindows windows = WideWindows.of(limits, policy.retention());
+            List<BlockMeta> small = free.stream().filter(windows::isSmall).toList();
+            large = free.stream().filter(block -> !windows.isSmall(block)).toList();
+            merges.addAll(MergeSelection.selectSmall(small, limits, windows, since, now));
         }
-        WideWindows windows = WideWindows.of(limits, policy.retention());
-        List<BlockMeta> small = blocks.stream().filter(windows::isSmall).toList();
-        List<BlockMeta> large = blocks.stream().filter(block -> !windows.isSmall(block)).toList();
-        List<List<BlockMeta>> merges =
-                new ArrayList<>(
-                        MergeSelection.selectSmall(small, limits, windows, retentionSince, now));
-        merges.addAll(MergeSelection.select(large, limits, retentionSince, now));
+        merges.addAll(MergeSelection.select(large, limits, since, now));
+        Set<BlockMeta> changing = new HashSet<>(live);
+        free.forEach(changing::remove);
+        merges.forEach(changing::addAll);
+        merges.addAll(MergeSelection.selectLeftovers(large, changing, limits, since, now));
         return merges;
     }
 }

@@ -1,5 +1,6 @@
 package io.tempo.backend.scheduler;
 
+import io.tempo.backend.scheduler.index.Compaction;
 import io.tempo.backend.scheduler.state.MergeLimits;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockVersion;
@@ -10,7 +11,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 
 /**
  * Chooses which blocks of a tenant are merged, and in which order, as Tempo does.
@@ -21,7 +26,8 @@ import java.util.function.ToIntFunction;
  * The window at the boundary between the two is skipped.
  *
  * <p>Unlike in Tempo, inputs may differ in their dedicated columns: a merged block has those that
- * are configured now.
+ * are configured now. And {@linkplain #selectLeftovers what is left} of a window is merged when it
+ * closes, not a day later.
  */
 final class MergeSelection {
 
@@ -29,6 +35,12 @@ final class MergeSelection {
 
     /** Inputs of a merge of small blocks in a window that is still open. */
     private static final int OPEN_WINDOW_INPUTS = 4;
+
+    /** For this long after its end, the leftovers of a window are merged whatever their sizes. */
+    private static final Duration CLOSING = Duration.ofMinutes(20);
+
+    /** Later, a block is rewritten only for others with an eighth of its traces. */
+    private static final int MAX_REWRITE_FACTOR = 8;
 
     private static final Comparator<Candidate> ORDER =
             Comparator.comparing(Candidate::group)
@@ -113,6 +125,60 @@ final class MergeSelection {
         }
         int open = Math.clamp(OPEN_WINDOW_INPUTS, limits.minInputs(), limits.maxInputs());
         return merges(candidates, limits, group -> group.age == 0 ? open : limits.minInputs());
+    }
+
+    /**
+     * Selects merges of the blocks that {@link #select} leaves in closed windows of the last day,
+     * one of each level. They are about to be indexed, and merging them later would mean indexing
+     * them again. A window has one such merge at a time, of its smallest blocks.
+     *
+     * @param changing blocks that are in a merge or wait for one; their windows are passed over
+     */
+    static List<List<BlockMeta>> selectLeftovers(
+            Collection<BlockMeta> blocks,
+            Collection<BlockMeta> changing,
+            MergeLimits limits,
+            Instant divide,
+            Instant now) {
+        Duration length = limits.window();
+        long open = window(now.minus(Compaction.LATE), length);
+        long closing = window(now.minus(CLOSING), length);
+        long edge = window(now.minus(ACTIVE), length);
+        Set<Long> busy =
+                changing.stream().map(b -> window(b.endTime(), length)).collect(Collectors.toSet());
+        Map<Group, List<Candidate>> groups = new TreeMap<>();
+        for (BlockMeta meta : blocks) {
+            long window = window(meta.endTime(), length);
+            if (edge < window
+                    && window < open
+                    && !busy.contains(window)
+                    && isMergeable(meta, limits)) {
+                Candidate candidate = Candidate.of(meta, 0, open - window, divide);
+                groups.computeIfAbsent(candidate.group, _ -> new ArrayList<>()).add(candidate);
+            }
+        }
+        return groups.values().stream()
+                .flatMap(group -> merges(group, limits, _ -> limits.minInputs()).stream().limit(1))
+                .map(
+                        inputs ->
+                                window(inputs.getFirst().endTime(), length) < closing
+                                        ? worthRewriting(inputs)
+                                        : inputs)
+                .filter(inputs -> inputs.size() >= limits.minInputs())
+                .toList();
+    }
+
+    /** Drops the largest of sorted inputs, so that late blocks do not each rewrite a window. */
+    private static List<BlockMeta> worthRewriting(List<BlockMeta> inputs) {
+        int worthwhile = 0;
+        long smaller = 0;
+        for (int i = 0; i < inputs.size(); i++) {
+            if (inputs.get(i).totalObjects() <= MAX_REWRITE_FACTOR * smaller) {
+                worthwhile = i + 1;
+            }
+            smaller += inputs.get(i).totalObjects();
+        }
+        return inputs.subList(0, worthwhile);
     }
 
     private static List<List<BlockMeta>> merges(

@@ -26,6 +26,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -123,6 +125,28 @@ class IndexingTest {
         run(MINUTE);
 
         assertThat(described(published())).containsOnly(ids(world.live()));
+    }
+
+    @Test
+    void steadyTrafficIsIndexedOnceAndHasOneBlockForEachWindow() throws IOException {
+        List<BlockJob> jobs = new ArrayList<>();
+        run(MINUTE);
+        for (int minute = 0; minute < 105; minute++) {
+            block(Duration.ZERO);
+            jobs.addAll(run(MINUTE));
+        }
+        Instant closed = world.clock.instant().truncatedTo(ChronoUnit.HOURS);
+        for (int hour = 0; hour < 28; hour++) {
+            jobs.addAll(run(HOUR));
+        }
+
+        assertThat(
+                        jobs.stream()
+                                .filter(job -> job.operation() instanceof BlockJob.IndexBlocks)
+                                .flatMap(job -> job.inputs().stream())
+                                .filter(block -> block.endTime().isBefore(closed))
+                                .map(BlockMeta::totalObjects))
+                .containsExactly(2 * 29L, 2 * 60L);
     }
 
     @Test

@@ -109,6 +109,41 @@ class MergeSelectionTest {
                 .containsExactly(List.of(0L, 1L), List.of(2L, 3L));
     }
 
+    @Test
+    void theSmallestLeftoversOfAClosedWindowAreMergedFirst() {
+        Instant end = NOW.minus(Duration.ofHours(1));
+        List<BlockMeta> blocks =
+                IntStream.range(0, 6).mapToObj(i -> block(i, end, i, 1L << i, 1)).toList();
+
+        assertThat(leftovers(blocks, List.of(), NOW)).containsExactly(List.of(0L, 1L, 2L, 3L));
+    }
+
+    @Test
+    void leftoversWaitUntilTheirWindowIsClosedAndNothingElseInItChanges() {
+        Instant closes = Instant.parse("2026-01-02T13:05:00Z");
+        List<BlockMeta> blocks = List.of(block(1, NOW, 0, 1, 1), block(2, NOW, 2, 80, 1));
+
+        assertThat(leftovers(blocks, List.of(), closes.minusSeconds(1))).isEmpty();
+        assertThat(leftovers(blocks, List.of(block(3, NOW, 0, 1, 1)), closes)).isEmpty();
+        assertThat(leftovers(blocks, List.of(block(3, closes, 0, 1, 1)), closes)).hasSize(1);
+    }
+
+    @Test
+    void lateBlocksDoNotRewriteAWindow() {
+        Instant end = NOW.minus(Duration.ofHours(3));
+        BlockMeta whole = block(1, end, 5, 500, 1);
+        BlockMeta late = block(2, end, 0, 2, 1);
+
+        assertThat(leftovers(List.of(whole, late), List.of(), NOW)).isEmpty();
+        assertThat(leftovers(List.of(whole, late, block(3, end, 1, 4, 1)), List.of(), NOW))
+                .containsExactly(List.of(2L, 3L));
+    }
+
+    private static List<List<Long>> leftovers(
+            List<BlockMeta> blocks, List<BlockMeta> changing, Instant now) {
+        return ids(MergeSelection.selectLeftovers(blocks, changing, LIMITS, Instant.MIN, now));
+    }
+
     private static BlockMeta format(int number, String format) {
         return Metas.meta(new UUID(0, number), format, NOW, 0, 1, 1);
     }

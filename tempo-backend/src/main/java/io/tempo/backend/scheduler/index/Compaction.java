@@ -9,6 +9,9 @@ import java.util.UUID;
 /** What compaction and retention are going to do with a tenant's blocks. Thread-safe. */
 public interface Compaction {
 
+    /** Blocks of a window still arrive this long after its end; then it is closed. */
+    Duration LATE = Duration.ofMinutes(5);
+
     /** The live blocks that are in a job, or that could be merged now. */
     Set<UUID> changing(TenantId tenant);
 

@@ -33,10 +33,7 @@ import java.util.stream.Collectors;
  */
 final class IndexPlanner {
 
-    /** Blocks of a window still arrive this long after its end. */
-    private static final Duration LATE = Duration.ofMinutes(5);
-
-    /** After this time, compaction has merged what is left of a window regardless of level. */
+    /** After this time, compaction has merged the late blocks of a window too. */
     private static final Duration FINAL = Duration.ofHours(26);
 
     /** A day file goes with the first of its blocks, so it omits those that expire next. */
@@ -161,7 +158,7 @@ final class IndexPlanner {
         private boolean isSettled(BlockMeta block) {
             return isQuiet
                     || window.toSeconds() == 0
-                    || windowOf(block.endTime()) < windowOf(state.now.minus(LATE));
+                    || windowOf(block.endTime()) < windowOf(state.now.minus(Compaction.LATE));
         }
 
         Optional<BlockJob> blockJob(List<BlockMeta> ofDay) {
