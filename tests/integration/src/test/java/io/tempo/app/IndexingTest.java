@@ -108,7 +108,7 @@ class IndexingTest {
     void bySeparateComponentsWithGoogleCloudStorage() throws Exception {
         GcsTestServer gcs = GcsTestServer.shared();
         writeBlocks("backend: gcs, gcs: {" + GcsTestServer.yaml(gcs.port(), gcs.newBucket()) + "}");
-        TempoProcess scheduler = start("backend-scheduler", "");
+        TempoProcess scheduler = start("backend-scheduler", "ingest: {kafka: {address: ''}}");
         start("backend-worker", "", scheduler.grpcPort());
 
         awaitDayFile();

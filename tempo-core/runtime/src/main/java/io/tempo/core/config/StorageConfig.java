@@ -42,6 +42,11 @@ public record StorageConfig(Trace trace) {
             AzureConfig azure)
             implements StoreConfig {
 
+        public Trace {
+            // As in Tempo, zero stands for the default.
+            blocklistPoll = blocklistPoll.isZero() ? Duration.ofMinutes(5) : blocklistPoll;
+        }
+
         @Override
         public String key() {
             return "storage.trace";

@@ -24,16 +24,12 @@ public record BlocksKnown(long atMillis, long knownOffset) {
      */
     private static final int POLLS = 3;
 
-    /** Where the configuration does not say how often lists of blocks are looked at. */
-    private static final Duration DEFAULT_POLL = Duration.ofMinutes(5);
-
     private static final String AT = "at=";
     private static final String KNOWN = "known=";
 
     /** How long after it was made a block is known to every query. */
     public static Duration untilKnown(Config config) {
-        Duration poll = config.storage().trace().blocklistPoll();
-        return (poll.isZero() ? DEFAULT_POLL : poll).multipliedBy(POLLS);
+        return config.storage().trace().blocklistPoll().multipliedBy(POLLS);
     }
 
     /**
