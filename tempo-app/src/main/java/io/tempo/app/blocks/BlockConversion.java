@@ -104,7 +104,10 @@ final class BlockConversion {
         UUID id = UUID.randomUUID();
         BlockMerger merger =
                 new BlockMerger(
-                        spec(meta, id), null, to::create, Runtime.getRuntime().maxMemory() / 4);
+                        spec(meta, id),
+                        null,
+                        to::create,
+                        () -> Runtime.getRuntime().maxMemory() / 4);
         BlockMeta written = null;
         try {
             written = merger.merge(List.of(store.open(meta))).meta();

@@ -124,7 +124,10 @@ final class StoredTraces implements TraceSource {
                         .withLineage(BlockLineage.of(blocks, Instant.now(), Duration.ZERO));
         try {
             return new BlockMerger(
-                            spec, this::others, to::create, Runtime.getRuntime().maxMemory() / 4)
+                            spec,
+                            this::others,
+                            to::create,
+                            () -> Runtime.getRuntime().maxMemory() / 4)
                     .merge(readers)
                     .meta();
         } catch (TraceQlEvaluationException e) {

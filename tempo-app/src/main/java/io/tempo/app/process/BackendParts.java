@@ -92,6 +92,7 @@ final class BackendParts {
                         store,
                         shell.config().storage().trace().block(),
                         shell.tenants()::dedicatedColumns,
+                        shell.memory()::reserveForJob,
                         shell.clock(),
                         shell.metrics()),
                 new BlockIndexer(

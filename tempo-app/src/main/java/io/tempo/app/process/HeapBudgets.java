@@ -1,6 +1,7 @@
 package io.tempo.app.process;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.backend.worker.JobMemory;
 import io.tempo.core.config.Target;
 import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.tasks.PeriodicTask;
@@ -18,8 +19,8 @@ import java.util.function.LongSupplier;
  * The memory budgets of a process, each made once. Thread-safe.
  *
  * <p>Their {@linkplain MemoryShare limits} add up to more than the heap, so they have ranks. Spans,
- * answers and series may always fill their limits, which fit together. Scans wait for what these
- * leave of {@link #USABLE}, and caches shrink to what is left after the scans.
+ * answers and series may always fill their limits, which fit together. Scans and a backend job
+ * share what these leave of {@link #USABLE}, and caches shrink to what is left then.
  */
 final class HeapBudgets implements AutoCloseable {
 
@@ -28,6 +29,9 @@ final class HeapBudgets implements AutoCloseable {
 
     /** Caches shrink in steps of this fraction of their limits, and keep one step. */
     private static final int CACHE_STEPS = 16;
+
+    /** Of the heap. A merge gets this much at any time, so that blocks do not pile up. */
+    private static final double LEAST_FOR_JOB = 1.0 / 40;
 
     /** What the others can take meanwhile fits into the rest of the heap. */
     private static final Duration RESIZE_INTERVAL = Duration.ofMillis(100);
@@ -41,6 +45,8 @@ final class HeapBudgets implements AutoCloseable {
     private final TableMemory tables;
     private final PeriodicTask resizing;
     private volatile LongSupplier liveBytes = () -> 0;
+
+    private volatile long jobBytes;
 
     /** The steps that caches may fill now. Guarded by this. */
     private int cacheSteps = CACHE_STEPS;
@@ -92,6 +98,13 @@ final class HeapBudgets implements AutoCloseable {
         resize.accept(cache.maxBytes() * cacheSteps / CACHE_STEPS);
     }
 
+    /** Implements {@link JobMemory}. A job leaves a third of what is free to scans. */
+    long reserveForJob(long wantedBytes) {
+        long share = (freeBytes() + jobBytes - tables.used()) * 2 / 3;
+        jobBytes = Math.min(wantedBytes, Math.max(share, (long) (heapBytes * LEAST_FOR_JOB)));
+        return jobBytes;
+    }
+
     /** Starts to adapt the caches, if there are any. */
     void start() {
         if (!caches.isEmpty()) {
@@ -101,7 +114,7 @@ final class HeapBudgets implements AutoCloseable {
 
     /** What is left for scans and caches; negative if there is nothing. */
     private long freeBytes() {
-        long free = (long) (heapBytes * USABLE) - liveBytes.getAsLong();
+        long free = (long) (heapBytes * USABLE) - liveBytes.getAsLong() - jobBytes;
         for (Map.Entry<MemoryShare, MemoryBudget> use : budgets.entrySet()) {
             long setAside = bytes(use.getKey()) - use.getValue().limit();
             free -= use.getValue().used() + setAside;

@@ -3,6 +3,7 @@ package io.tempo.app.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.config.Target;
 import io.tempo.core.server.MemoryBudget;
 
@@ -52,7 +53,7 @@ class HeapBudgetsTest {
     @ParameterizedTest
     @CsvSource({
         "ALL, false, 89",
-        "ALL, true, 88",
+        "ALL, true, 89",
         "DISTRIBUTOR, true, 25",
         "LIVE_STORE, true, 86",
         "QUERY_FRONTEND, true, 81",
@@ -60,17 +61,35 @@ class HeapBudgetsTest {
         "METRICS_GENERATOR, true, 50",
         "BLOCK_BUILDER, true, 9",
         "BACKEND_SCHEDULER, true, 9",
-        "BACKEND_WORKER, true, 9"
+        "BACKEND_WORKER, true, 39"
     })
     void whatCanBeFullAtTheSameTimeFitsTheHeap(Target target, boolean multitenant, int percent) {
         HeapBudgets heap = withCaches(target, multitenant);
         long bytes = fill(heap);
+        if (target == Target.ALL || target == Target.BACKEND_WORKER) {
+            bytes += heap.reserveForJob(BlockMerger.DEFAULT_MEMORY_BYTES);
+        }
         try (var _ = heap.tables().take(heap.tables().free(), () -> false)) {
             heap.resizeCaches();
             bytes += heap.tables().used();
             bytes += cacheLimits.values().stream().mapToLong(Long::longValue).sum();
         }
         assertThat(100 * bytes / HEAP).isEqualTo(percent).isLessThan(90);
+    }
+
+    @Test
+    void aMergeGetsLessWhileTheHeapIsShortAndCachesGiveWayToIt() {
+        HeapBudgets heap = withCaches(Target.ALL, false);
+        long wanted = BlockMerger.DEFAULT_MEMORY_BYTES;
+        heap.countLiveColumns(() -> heap.bytes(MemoryShare.LIVE_COLUMNS));
+
+        assertThat(heap.reserveForJob(wanted)).isEqualTo(wanted);
+        heap.resizeCaches();
+        assertThat(cacheLimits.get(MemoryShare.COLUMN_CACHE)).isLessThan(HEAP / 8);
+
+        fill(heap);
+        assertThat(heap.reserveForJob(wanted)).isBetween(HEAP / 40, wanted / 3);
+        assertThat(heap.reserveForJob(0)).isZero();
     }
 
     @Test

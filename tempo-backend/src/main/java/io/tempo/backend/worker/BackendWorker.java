@@ -195,8 +195,14 @@ public final class BackendWorker implements AutoCloseable {
             if ((indexes || job.operation() instanceof BlockJob.Merge) && !letOthersGoFirst(job)) {
                 return new BlockJobResult.Returned();
             }
+            if (indexes && rewriter.memory().reserve(indexer.heapBytes()) < indexer.heapBytes()) {
+                // An index that is made with less memory would lack parts for good.
+                pause(pauses.after(1));
+                return new BlockJobResult.Returned();
+            }
             return indexes ? indexer.run(job, jobs) : rewriter.run(job);
         } finally {
+            rewriter.memory().reserve(0);
             synchronized (this) {
                 current = null;
                 Thread.interrupted(); // clears an interrupt that arrived after the job

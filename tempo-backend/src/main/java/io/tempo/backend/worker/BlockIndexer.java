@@ -45,6 +45,11 @@ public final class BlockIndexer {
         this.errors = registry.counter("tempo_backend_worker_index_errors_total");
     }
 
+    /** What a job takes: its own memory, and as much again for the columns of a row group. */
+    long heapBytes() {
+        return 2 * memoryBytes;
+    }
+
     /**
      * Runs a job. A block that fails does not hold up the others. The job ends early, with the
      * files made so far, if the thread is interrupted or the scheduler no longer wants it.

@@ -34,6 +34,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /** Runs jobs, one at a time. */
 public final class BlockRewriter {
@@ -52,6 +53,7 @@ public final class BlockRewriter {
     private final BlockStore store;
     private final BlockConfig config;
     private final Function<TenantId, List<DedicatedColumn>> dedicatedColumns;
+    private final JobMemory memory;
     private final Clock clock;
     private final WorkerMetrics metrics;
 
@@ -65,17 +67,23 @@ public final class BlockRewriter {
             BlockStore store,
             BlockConfig config,
             Function<TenantId, List<DedicatedColumn>> dedicatedColumns,
+            JobMemory memory,
             Clock clock,
             MeterRegistry registry) {
         this.store = store;
         this.config = config;
         this.dedicatedColumns = dedicatedColumns;
+        this.memory = memory;
         this.clock = clock;
         this.metrics = new WorkerMetrics(registry);
     }
 
     WorkerMetrics metrics() {
         return metrics;
+    }
+
+    JobMemory memory() {
+        return memory;
     }
 
     /** Runs a job. If the thread is interrupted, the result is {@code Returned}. */
@@ -146,7 +154,9 @@ public final class BlockRewriter {
                                     Math.ceilDiv(trace.bytes(), 1 << 20),
                                     OversizedTrace.MAX_BYTES >> 20));
         }
-        BlockMerger.Merged merged = new BlockMerger(spec(job), filter, store::create).merge(inputs);
+        LongSupplier bytes = () -> memory.reserve(BlockMerger.DEFAULT_MEMORY_BYTES);
+        BlockMerger.Merged merged =
+                new BlockMerger(spec(job), filter, store::create, bytes).merge(inputs);
         metrics.rewritten(job, merged);
         return new BlockJobResult.Rewritten(merged.meta());
     }

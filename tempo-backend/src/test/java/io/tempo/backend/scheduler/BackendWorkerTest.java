@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
@@ -81,6 +82,44 @@ class BackendWorkerTest {
         }
         assertThat(reports).hasValue(3);
         assertThat(world.spans()).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void mergesWithLittleMemoryButIndexesOnlyWithEnough() throws IOException {
+        Instant old = world.clock.instant().minus(Duration.ofDays(2));
+        world.block(old, 1);
+        world.block(old, 11);
+        server.turn();
+        server.freeBytes = 1 << 20;
+        AtomicInteger returned = new AtomicInteger();
+        JobSource scheduler =
+                new Passing() {
+                    @Override
+                    public Optional<BlockJob> nextIndexJob(String worker) throws IOException {
+                        server.turn();
+                        return server.scheduler.nextIndexJob(worker);
+                    }
+
+                    @Override
+                    public boolean report(UUID job, BlockJobResult result) throws IOException {
+                        returned.addAndGet(result instanceof BlockJobResult.Returned ? 1 : 0);
+                        return super.report(job, result);
+                    }
+                };
+        try (BackendWorker worker = worker(scheduler, Duration.ZERO)) {
+            worker.start();
+            Eventually.until("the index job is put off", () -> returned.get() > 1);
+            assertThat(world.live()).hasSize(1);
+            assertThat(server.indexes.survey(Simulation.TENANT).entries()).isEmpty();
+
+            server.freeBytes = Long.MAX_VALUE;
+            Eventually.passes(
+                    "the block is indexed",
+                    () ->
+                            assertThat(server.indexes.survey(Simulation.TENANT).entries())
+                                    .hasSize(1));
+        }
+        assertThat(server.reservedBytes).isZero();
     }
 
     @Test

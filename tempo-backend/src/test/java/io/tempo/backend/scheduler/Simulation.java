@@ -111,9 +111,16 @@ final class Simulation {
         final BlockListPoller poller =
                 new BlockListPoller(
                         store, list, TestBlocks.DEFAULT_POLLING, t -> true, clock, metrics);
+        volatile long freeBytes = Long.MAX_VALUE;
+        volatile long reservedBytes;
         final BlockRewriter rewriter =
                 new BlockRewriter(
-                        store, config.storage().trace().block(), t -> List.of(), clock, metrics);
+                        store,
+                        config.storage().trace().block(),
+                        t -> List.of(),
+                        wanted -> reservedBytes = Math.min(wanted, freeBytes),
+                        clock,
+                        metrics);
         final IndexStore indexes = new IndexStore(store, 4 << 20);
         final BlockIndexer indexer = new BlockIndexer(indexes, 16 << 20, metrics);
         final BackendScheduler scheduler;

@@ -16,6 +16,7 @@ import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * Merges blocks into one: parts of a trace that are in several of them become one trace, with the
@@ -56,7 +57,7 @@ public final class BlockMerger {
     private final BlockSpec spec;
     private final DropFilter filter;
     private final Output output;
-    private final long memoryBytes;
+    private final LongSupplier memory;
     private final BlockSchema schema;
     private final RowMerge rows;
     private BlockWriter block;
@@ -68,22 +69,23 @@ public final class BlockMerger {
      * @param spec of the merged block, with its {@linkplain BlockSpec#withLineage lineage}
      * @param filter selects the traces to drop; null keeps all
      * @param output where the block goes
-     * @param memoryBytes the approximate heap limit of a merge; with less, row groups get smaller.
-     *     A single trace that needs more exceeds the limit: see {@link OversizedTrace#find}
+     * @param memory gives the approximate heap limit in bytes before each row group; with less,
+     *     that gets smaller. A single trace that needs more exceeds the limit: see {@link
+     *     OversizedTrace#find}
      */
-    public BlockMerger(BlockSpec spec, DropFilter filter, Output output, long memoryBytes) {
+    public BlockMerger(BlockSpec spec, DropFilter filter, Output output, LongSupplier memory) {
         this.spec = requireNonNull(spec, "spec");
         requireNonNull(spec.lineage(), "lineage");
         this.filter = filter;
         this.output = requireNonNull(output, "output");
-        this.memoryBytes = memoryBytes;
+        this.memory = memory;
         this.schema = BlockSchema.of(spec.version(), spec.dedicatedColumns());
         this.rows = new RowMerge(schema.parquet(), schema.options(), JoinedRows.joining(schema));
     }
 
     /** Likewise, with {@link #DEFAULT_MEMORY_BYTES}. */
     public BlockMerger(BlockSpec spec, DropFilter filter, Output output) {
-        this(spec, filter, output, DEFAULT_MEMORY_BYTES);
+        this(spec, filter, output, () -> DEFAULT_MEMORY_BYTES);
     }
 
     /**
@@ -102,6 +104,7 @@ public final class BlockMerger {
         }
         try {
             while (true) {
+                long memoryBytes = memory.getAsLong();
                 MergeInput apart = apart(open);
                 if (apart != null) {
                     apart.copyRowGroup(block());
@@ -115,7 +118,7 @@ public final class BlockMerger {
                 droppedTraces += plan.dropped;
                 joinedTraces += plan.joined;
                 if (plan.traces > 0) {
-                    write(plan);
+                    write(plan, memoryBytes);
                 }
             }
             BlockMeta meta = block == null ? null : block.finish();
@@ -158,7 +161,7 @@ public final class BlockMerger {
         return block;
     }
 
-    private void write(MergePlan plan) throws IOException {
+    private void write(MergePlan plan, long memoryBytes) throws IOException {
         List<RowSource> sources = new ArrayList<>();
         long readAhead = Math.min(MAX_READ_AHEAD_BYTES, memoryBytes / 4 / plan.ranges.size());
         for (MergePlan.Range range : plan.ranges) {

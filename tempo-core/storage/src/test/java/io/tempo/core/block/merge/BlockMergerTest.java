@@ -107,7 +107,7 @@ class BlockMergerTest {
                                 spec.withLineage(lineage),
                                 null,
                                 s -> new BlockWriter(s, output),
-                                memoryBytes)
+                                () -> memoryBytes)
                         .merge(List.of(BlockReader.open(input, objects)))
                         .meta();
 
