@@ -8,27 +8,32 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.recent.LivePart;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.ref.WeakReference;
 import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * A segment as it was at one moment. The table is made once, for all queries that see this moment.
- * Thread-safe.
+ * A segment as it was at one moment. Queries that see this moment share its table until it
+ * is garbage-collected. Thread-safe.
  */
 final class LiveSnapshot implements LivePart {
 
     private final UUID blockId;
-    private final SpanColumns columns;
+
+    /** Null once this has expired. */
+    private volatile SpanColumns held;
 
     /** Traces that are in another segment now; shorter than the traces are many, or as long. */
     private final boolean[] carried;
 
-    private final int carriedTraces;
-    private final int carriedSpans;
+    private final int traceCount;
+    private final int spanCount;
     private final long startNanos;
     private final long endNanos;
-    private SpanTable table;
-    private volatile TraceIndex index;
+    private WeakReference<SpanTable> table = new WeakReference<>(null);
+    private volatile WeakReference<TraceIndex> index = new WeakReference<>(null);
 
     LiveSnapshot(
             UUID blockId,
@@ -39,17 +44,38 @@ final class LiveSnapshot implements LivePart {
             long startNanos,
             long endNanos) {
         this.blockId = blockId;
-        this.columns = columns;
+        this.held = columns;
         this.carried = carried;
-        this.carriedTraces = carriedTraces;
-        this.carriedSpans = carriedSpans;
+        this.traceCount = columns.traceCount - carriedTraces;
+        this.spanCount = columns.spanCount - carriedSpans;
         this.startNanos = startNanos;
         this.endNanos = endNanos;
     }
 
     /** Whether this is what these arrays hold. */
     boolean shows(SpanColumns otherColumns, boolean[] otherCarried) {
-        return columns == otherColumns && carried == otherCarried;
+        return held == otherColumns && carried == otherCarried;
+    }
+
+    /** Frees the columns, as soon as running scans of them have ended. */
+    void expire() {
+        held = null;
+    }
+
+    @Override
+    public boolean isExpired() {
+        return held == null;
+    }
+
+    private SpanColumns columns() {
+        SpanColumns columns = held;
+        if (columns == null) {
+            String message =
+                    "the recent spans of block %s left memory before the query had read them: ingest needed the room"
+                            .formatted(blockId);
+            throw new UncheckedIOException(message, new IOException(message));
+        }
+        return columns;
     }
 
     @Override
@@ -69,24 +95,27 @@ final class LiveSnapshot implements LivePart {
 
     @Override
     public int traceCount() {
-        return columns.traceCount - carriedTraces;
+        return traceCount;
     }
 
     @Override
     public int spanCount() {
-        return columns.spanCount - carriedSpans;
+        return spanCount;
     }
 
     @Override
     public synchronized TraceTable table() {
-        if (table == null) {
-            table = new SpanTable(columns, layout());
+        SpanColumns columns = columns();
+        SpanTable shared = table.get();
+        if (shared == null) {
+            shared = new SpanTable(columns, layout(columns));
+            table = new WeakReference<>(shared);
         }
-        return table;
+        return shared;
     }
 
-    private TraceLayout layout() {
-        if (carriedTraces == 0) {
+    private TraceLayout layout(SpanColumns columns) {
+        if (traceCount == columns.traceCount) {
             return TraceLayout.of(columns);
         }
         int[] traces = new int[traceCount()];
@@ -101,17 +130,21 @@ final class LiveSnapshot implements LivePart {
 
     @Override
     public boolean contains(TraceId id) {
+        SpanColumns columns = columns();
         // Who asks this asks for many traces.
-        if (index == null) {
-            index = new TraceIndex(columns);
+        TraceIndex made = index.get();
+        if (made == null) {
+            made = new TraceIndex(columns);
+            index = new WeakReference<>(made);
         }
-        int trace = trace(id);
+        int trace = made.find(id);
         return trace >= 0 && !isCarried(trace);
     }
 
     @Override
     public SpanColumns find(TraceId id) {
-        int trace = trace(id);
+        SpanColumns columns = columns();
+        int trace = trace(columns, id);
         if (trace < 0 || isCarried(trace)) {
             return null;
         }
@@ -129,8 +162,8 @@ final class LiveSnapshot implements LivePart {
         return n == 0 ? null : SpanCopier.select(columns, spans, n);
     }
 
-    private int trace(TraceId id) {
-        TraceIndex made = index;
+    private int trace(SpanColumns columns, TraceId id) {
+        TraceIndex made = index.get();
         if (made != null) {
             return made.find(id);
         }

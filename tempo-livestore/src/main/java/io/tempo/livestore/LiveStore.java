@@ -156,7 +156,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
 
     /** Heap bytes of all columns. */
     public long memoryBytes() {
-        return context.memory().used();
+        return context.memory().held();
     }
 
     /** The account that a takeover shares with this store. */

@@ -279,6 +279,10 @@ final class LiveTenant {
         long more = now - segment.accountedBytes;
         segment.accountedBytes = now;
         memoryBytes += more;
+        if (more > 0) {
+            // Arrays double, and snapshots keep the old ones.
+            context.memory().retained().add(segment.blockId, more, views);
+        }
         context.memory().add(more);
         accountHead();
     }
@@ -296,6 +300,7 @@ final class LiveTenant {
 
     private void release(Segment segment) {
         memoryBytes -= segment.accountedBytes;
+        context.memory().retained().add(segment.blockId, segment.accountedBytes, views);
         context.memory().add(-segment.accountedBytes);
         segment.accountedBytes = 0;
         accountHead();
@@ -716,6 +721,7 @@ final class LiveTenant {
         lock.lock();
         try {
             views.remove(view);
+            context.memory().retained().closed(view);
             blocks.release(shown);
         } finally {
             lock.unlock();

@@ -12,14 +12,29 @@ final class MemoryAccount {
     private final AtomicLong segments = new AtomicLong();
     private final AtomicLong overhead = new AtomicLong();
     private final AtomicLong heads = new AtomicLong();
+    private final RetainedColumns retained = new RetainedColumns();
 
     MemoryAccount(long limit) {
         this.limit = limit;
     }
 
-    /** Counts memory of segments, which is freed when they become blocks. */
+    /**
+     * Counts memory of segments, which is freed when they become blocks. Retained columns give way
+     * to it, so that slow queries never hold up ingest.
+     */
     void add(long bytes) {
         segments.addAndGet(bytes);
+        retained.shrinkTo(limit - used());
+    }
+
+    /** They may fill what {@link #used} leaves of the limit. */
+    RetainedColumns retained() {
+        return retained;
+    }
+
+    /** The used bytes and the retained ones. */
+    long held() {
+        return used() + retained.bytes();
     }
 
     /** Counts memory that writing blocks does not free: local blocks, tables of live traces. */

@@ -107,7 +107,7 @@ public final class SectionStores implements AutoCloseable {
 
     /** Heap bytes of all columns. */
     public long memoryBytes() {
-        return context.memory().used();
+        return context.memory().held();
     }
 
     /**

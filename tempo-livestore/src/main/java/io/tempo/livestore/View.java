@@ -5,6 +5,7 @@ import io.tempo.core.recent.RecentView;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -51,6 +52,16 @@ final class View implements RecentView {
     /** A block is begun, to which traces of the parts may be carried over. */
     void begun(UUID block) {
         blockIds.add(block);
+    }
+
+    /** What this shows of a segment in memory, unless that has expired. */
+    Optional<LiveSnapshot> snapshot(UUID segment) {
+        for (RecentPart part : parts) {
+            if (part instanceof LiveSnapshot live && live.blockId().equals(segment)) {
+                return live.isExpired() ? Optional.empty() : Optional.of(live);
+            }
+        }
+        return Optional.empty();
     }
 
     @Override

@@ -3,7 +3,10 @@ package io.tempo.querier.frontend;
 import java.util.Set;
 import java.util.UUID;
 
-/** Blocks appear to have been deleted before a query read them. */
+/**
+ * Blocks appear to have been deleted before a query read them; or, if it names none, recent spans
+ * have left memory.
+ */
 final class BlocksGoneException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

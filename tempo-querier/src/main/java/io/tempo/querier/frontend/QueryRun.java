@@ -323,6 +323,11 @@ final class QueryRun implements JobQueue.Source {
                 fail(new BlocksGoneException(gone));
                 return;
             }
+            if (!jobResult.work().unreadable().isEmpty()
+                    && !job().scope().expired().stream().allMatch(incomplete)) {
+                fail(new BlocksGoneException(Set.of()));
+                return;
+            }
             // The floor only rises, until the run has stopped and forgets it.
             long floor = floorNanos();
             if (!stopped) {

@@ -10,6 +10,7 @@ import io.tempo.core.recent.RecentPart;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
@@ -28,6 +29,20 @@ public sealed interface Scope {
             case Partitions partitions -> false;
             case Places places -> !places.recent().isEmpty();
         };
+    }
+
+    /** The ids of its parts in memory that have {@linkplain LivePart#isExpired expired}. */
+    default List<UUID> expired() {
+        List<RecentPart> parts =
+                switch (this) {
+                    case Live live -> List.of(live.part());
+                    case Places places -> places.recent();
+                    case LocalBlock _, StoredBlock _, Partitions _ -> List.of();
+                };
+        return parts.stream()
+                .filter(part -> part instanceof LivePart live && live.isExpired())
+                .map(RecentPart::blockId)
+                .toList();
     }
 
     /** Whether all of it is blocks in object storage, which never change. */

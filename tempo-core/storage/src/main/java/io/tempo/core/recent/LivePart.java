@@ -7,6 +7,14 @@ import io.tempo.core.model.TraceId;
 /** Spans in memory, as they were when the view was opened. Thread-safe. */
 public non-sealed interface LivePart extends RecentPart {
 
+    /**
+     * Whether the spans have left memory, because ingest needed it and only views still held them.
+     * Reading them throws an {@link java.io.UncheckedIOException} then; a new view has them.
+     */
+    default boolean isExpired() {
+        return false;
+    }
+
     int traceCount();
 
     int spanCount();
