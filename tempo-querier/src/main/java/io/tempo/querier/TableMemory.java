@@ -19,6 +19,9 @@ public final class TableMemory {
     /** Larger than any heap, and small enough not to overflow in sums. */
     private static final long ALL = Long.MAX_VALUE / 4;
 
+    /** Of the capacity: what a part of a table, and the series of all jobs, may always take. */
+    private static final double LEAST_SHARE = 1.0 / 8;
+
     private final long most;
     private final LongSupplier others;
     private final DecodedTraces traces;
@@ -28,6 +31,7 @@ public final class TableMemory {
     private final Semaphore next = new Semaphore(1, true);
 
     private long taken; // guarded by this
+    private long series; // guarded by this
 
     /**
      * Memory for the tables of all queries of a process.
@@ -49,11 +53,6 @@ public final class TableMemory {
     /** Half of the heap. */
     static TableMemory ofHeap() {
         return new TableMemory(Runtime.getRuntime().maxMemory() / 2, () -> 0);
-    }
-
-    /** As if the heap were large enough for anything. */
-    static TableMemory unlimited() {
-        return new TableMemory(Long.MAX_VALUE, () -> 0);
     }
 
     /** The memory reserved for one table. */
@@ -113,14 +112,31 @@ public final class TableMemory {
         return most - others.getAsLong();
     }
 
+    /** Into how many parts a table is divided, so that one fits beside the other users. */
+    int parts(long tableBytes) {
+        return (int) Math.ceil(tableBytes / Math.max(most * LEAST_SHARE, availableBytes() / 1.5));
+    }
+
+    /**
+     * Counts more or fewer bytes of the series of running jobs. It never waits, because those jobs
+     * hold tables that others wait for.
+     *
+     * @return false if there is no room for more; nothing is counted then
+     */
+    synchronized boolean tryAddSeries(long bytes) {
+        boolean fits = bytes <= free() || series + bytes <= most * LEAST_SHARE;
+        series += fits ? bytes : 0;
+        return fits;
+    }
+
     /** Counts the stored bytes that scans have fetched for their tables. */
     void countReads(LongSupplier bytes) {
         reads = bytes;
     }
 
-    /** Bytes that tables hold now. */
+    /** Bytes that scans hold now. */
     public synchronized long used() {
-        return taken + reads.getAsLong();
+        return taken + series + reads.getAsLong();
     }
 
     /** Bytes that tables can take now without waiting. */

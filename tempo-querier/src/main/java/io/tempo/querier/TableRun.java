@@ -24,6 +24,9 @@ import java.util.function.Consumer;
 /** The tables of one job, one after the other. For one thread. */
 final class TableRun {
 
+    /** Series are counted in steps of this size, and not at all below it. */
+    private static final long SERIES_STEP = 256 << 10;
+
     private final long began = System.nanoTime();
     private final TableVisitor<?> visitor;
     private final JobControl control;
@@ -33,13 +36,22 @@ final class TableRun {
     private final SearchStats stats = new SearchStats();
     private final Unreadable unreadable = new Unreadable();
     private int tables;
+    private long seriesBytes;
+
+    /** Whether it has reserved all memory, and so needs no further claims. */
+    private final boolean alone;
 
     /** As {@link JobResult#starts}. */
     private Optional<Bounds> starts = Optional.empty();
 
     private TableRun(
-            Task.OfTables<?> task, JobControl control, TableMemory memory, ScanScheduler scheduler) {
+            Task.OfTables<?> task,
+            JobControl control,
+            TableMemory memory,
+            ScanScheduler scheduler,
+            boolean alone) {
         this.visitor = task.begin(control);
+        this.alone = alone;
         this.control = control;
         this.memory = memory;
         this.scheduler = scheduler;
@@ -64,19 +76,39 @@ final class TableRun {
             ScanScheduler scheduler,
             Consumer<TableRun> visits) {
         try {
-            return new TableRun(task, control, memory, scheduler).run(visits);
-        } catch (OutOfMemoryError e) {
+            return new TableRun(task, control, memory, scheduler, false).run(visits);
+        } catch (NoRoomException | OutOfMemoryError e) {
             // It cannot wait for a processor: those who have one wait for this memory.
             try (var _ = memory.takeAll(control::isCancelled)) {
-                return new TableRun(task, control, TableMemory.unlimited(), ScanScheduler.UNLIMITED)
+                return new TableRun(task, control, memory, ScanScheduler.UNLIMITED, true)
                         .run(visits);
             }
         }
     }
 
     private JobResult run(Consumer<TableRun> visits) {
-        visits.accept(this);
-        return result();
+        visitor.reportMemoryTo(this::holdSeries);
+        try {
+            visits.accept(this);
+            return result();
+        } finally {
+            holdSeries(0);
+        }
+    }
+
+    private void holdSeries(long bytes) {
+        long more = bytes - bytes % SERIES_STEP - seriesBytes;
+        if (more != 0 && !alone) {
+            if (!memory.tryAddSeries(more)) {
+                throw new NoRoomException();
+            }
+            seriesBytes += more;
+        }
+    }
+
+    /** The series of a job do not fit beside those of the others. */
+    private static final class NoRoomException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
     }
 
     /** Makes a table whose requests to object storage pass a gate. */
@@ -126,17 +158,35 @@ final class TableRun {
      * @throws CancellationException if the job was cancelled
      */
     void scan(GatedOpener opener) {
+        int parts = scanOrDivide(opener, visitor.takesParts());
+        for (int i = 0; i < parts; i++) {
+            int part = i;
+            scanOrDivide(gate -> part(opener.open(gate), part, parts), false);
+        }
+    }
+
+    private static TraceTable part(TraceTable table, int part, int parts) {
+        long traces = table.traceCount();
+        return table.part((int) (traces * part / parts), (int) (traces * (part + 1) / parts));
+    }
+
+    /** Returns the number of parts to scan instead; 0 if the table is done. */
+    private int scanOrDivide(GatedOpener opener, boolean mayDivide) {
         if (visitor.isDone()) {
-            return;
+            return 0;
         }
         if (control.isCancelled()) {
             throw new CancellationException("the job was cancelled");
         }
         try (ScanScheduler.Scan scan = scheduler.begin(query, control::isCancelled)) {
             TraceTable table = opener.open(scan);
+            long bytes = table.memoryBytes(visitor.needsAttributes());
+            int parts = mayDivide ? Math.min(memory.parts(bytes), table.traceCount()) : 1;
+            if (parts > 1) {
+                return parts;
+            }
             boolean decodes = !table.isRemote() || visitor.readAhead(table);
-            long bytes = decodes ? table.memoryBytes(visitor.needsAttributes()) : 0;
-            try (var _ = memory.take(bytes, control::isCancelled)) {
+            try (var _ = memory.take(decodes && !alone ? bytes : 0, control::isCancelled)) {
                 scan.beginDecoding();
                 visitor.visit(table, stats);
             }
@@ -146,6 +196,7 @@ final class TableRun {
         } catch (IOException | UncheckedIOException e) {
             unreadable.add(e);
         }
+        return 0;
     }
 
     private static Optional<Bounds> starts(TraceTable table) {

@@ -11,6 +11,7 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.PartialSeries;
 
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /** What a metrics query counts and measures. Immutable. */
 public final class SeriesTask implements Task.OfTables<Answer.Series> {
@@ -74,6 +75,13 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     public TableVisitor<Answer.Series> begin(JobControl control) {
         PartialSeries all = plan.empty();
         return new TableVisitor<>() {
+            private LongConsumer held = _ -> {};
+
+            @Override
+            public void reportMemoryTo(LongConsumer heldBytes) {
+                held = heldBytes;
+            }
+
             @Override
             public boolean readAhead(TraceTable table) {
                 return plan.readAhead(table);
@@ -81,12 +89,20 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
             @Override
             public void visit(TraceTable table, SearchStats stats) {
-                all.add(plan.evaluate(table, stats, control::isCancelled));
+                // Twice: arrays are copied when they grow, and when they are added.
+                LongConsumer growth = bytes -> held.accept(all.memoryBytes() + 2 * bytes);
+                all.add(plan.evaluate(table, stats, control::isCancelled, growth));
+                held.accept(all.memoryBytes());
             }
 
             @Override
             public boolean needsAttributes() {
                 return plan.readsAllAttributes();
+            }
+
+            @Override
+            public boolean takesParts() {
+                return true;
             }
 
             @Override

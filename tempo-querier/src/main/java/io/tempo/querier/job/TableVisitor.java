@@ -3,6 +3,8 @@ package io.tempo.querier.job;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.engine.SearchStats;
 
+import java.util.function.LongConsumer;
+
 /** One job's answer in the making. For one thread. */
 public interface TableVisitor<A extends Answer> {
 
@@ -18,6 +20,17 @@ public interface TableVisitor<A extends Answer> {
 
     /** Whether it looks at all attributes of a table, and not at some columns. */
     default boolean needsAttributes() {
+        return false;
+    }
+
+    /**
+     * Asks it to report the heap bytes of its answer before it takes them, unless these are always
+     * few. The consumer may end the job with an exception.
+     */
+    default void reportMemoryTo(LongConsumer heldBytes) {}
+
+    /** Whether it may get a large table in parts, which cost more time and less memory. */
+    default boolean takesParts() {
         return false;
     }
 

@@ -23,6 +23,7 @@ import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.Querier;
+import io.tempo.querier.TableMemory;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -57,6 +58,10 @@ final class IndexKit {
         private final LocalWorkers workers;
 
         Server(long indexCacheBytes) {
+            this(indexCacheBytes, new TableMemory(1L << 30, () -> 0));
+        }
+
+        Server(long indexCacheBytes, TableMemory tables) {
             BlockStore own =
                     new BlockStore(reads.over(objects), 1 << 26, 1 << 24, new ColumnCache(1 << 26));
             BlockList list = new BlockList(Clock.systemUTC());
@@ -75,7 +80,7 @@ final class IndexKit {
                             new MemoryBudget(1L << 30),
                             metrics,
                             Clock.systemUTC());
-            querier = new Querier(own);
+            querier = new Querier(own).with(tables);
             workers = new LocalWorkers(queue, querier, 2);
         }
 
@@ -88,6 +93,10 @@ final class IndexKit {
 
     Server server() {
         return new Server(32 << 20);
+    }
+
+    Server server(TableMemory tables) {
+        return new Server(32 << 20, tables);
     }
 
     BlockSpec spec(BlockVersion version) {

@@ -23,6 +23,7 @@ import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.TableMemory;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PatientControl;
@@ -77,6 +78,31 @@ final class IndexProperties {
             }
         }
         Statistics.coverage(cases -> cases.check("fewer jobs").percentage(p -> p > 15));
+    }
+
+    @Property(tries = 15, shrinking = ShrinkingMode.OFF)
+    void metricsScanRowGroupsInPartsWhileMemoryIsShortAndFindTheSame(@ForAll long seed)
+            throws Exception {
+        Random random = new Random(seed);
+        RandomBlocks data = new RandomBlocks(random);
+        IndexKit kit = new IndexKit();
+        writeBlocks(kit, data, random);
+        long capacity = 1 << 16;
+        try (IndexKit.Server ample = kit.server();
+                IndexKit.Server tight = kit.server(new TableMemory(capacity, () -> capacity))) {
+            for (int i = 0; i < 12; i++) {
+                String query =
+                        i % 4 == 0 ? "{ } | compare({ status = error }, 1000)" : data.metrics();
+                Question question = metrics(query, random, data.window());
+                Outcome whole = outcome(ample.frontend, question, false);
+                Outcome parts = outcome(tight.frontend, question, false);
+                assertThat(parts.found).as(question.text).isEqualTo(whole.found);
+                Statistics.collect(
+                        whole.work != null
+                                && parts.work.work().rowGroups() > whole.work.work().rowGroups());
+            }
+        }
+        Statistics.coverage(divided -> divided.check(true).percentage(p -> p > 20));
     }
 
     /** Only row groups far larger than these get stripes from an index, so jobs name them here. */

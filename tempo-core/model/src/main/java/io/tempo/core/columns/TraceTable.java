@@ -165,6 +165,14 @@ public interface TraceTable {
         throw new UnsupportedOperationException("a table in memory has no pages");
     }
 
+    /**
+     * Some of the traces, from one to before another, in place of this table; otherwise as {@link
+     * #traceAlone}.
+     */
+    default TraceTable part(int fromTrace, int toTrace) {
+        throw new UnsupportedOperationException("a table in memory has no pages");
+    }
+
     /** Bytes read from storage for this table so far; 0 for live data. */
     long bytesRead();
 

@@ -185,6 +185,10 @@ final class BlockTraceTable implements TraceTable {
 
     @Override
     public long memoryBytes(boolean attributes) {
+        return rowGroupBytes(attributes) * rows.rows() / Math.max(1, rows.file.rows(rows.rowGroup));
+    }
+
+    private long rowGroupBytes(boolean attributes) {
         long bytes = COLUMN_BYTES_A_SPAN * rows.entries(schema.spanStart);
         if (!attributes) {
             return bytes;
@@ -348,6 +352,11 @@ final class BlockTraceTable implements TraceTable {
     @Override
     public TraceTable traceAlone(int trace) {
         return new BlockTraceTable(singleRows.row(trace));
+    }
+
+    @Override
+    public TraceTable part(int fromTrace, int toTrace) {
+        return new BlockTraceTable(rows.part(fromTrace, toTrace));
     }
 
     @Override

@@ -70,7 +70,12 @@ public final class RowRange {
 
     /** One of these rows, through the same view of the file. */
     RowRange row(int row) {
-        return new RowRange(schema, file, name, rowGroup, fromRow + row, fromRow + row + 1);
+        return part(row, row + 1);
+    }
+
+    /** Likewise, those from one to before another. */
+    RowRange part(int from, int to) {
+        return new RowRange(schema, file, name, rowGroup, fromRow + from, fromRow + to);
     }
 
     /** Whether the version has the leaf and its chunk may hold a value; reads nothing. */

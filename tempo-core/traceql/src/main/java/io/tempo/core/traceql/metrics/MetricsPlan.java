@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 
 /** A checked metrics query, ready to run over any number of tables. Immutable; thread-safe. */
 public final class MetricsPlan {
@@ -194,7 +195,13 @@ public final class MetricsPlan {
      *     evaluated on the table's spans
      */
     public PartialSeries evaluate(TraceTable table, SearchStats stats, BooleanSupplier cancelled) {
-        PartialSeries result = empty();
+        return evaluate(table, stats, cancelled, _ -> {});
+    }
+
+    /** Likewise; {@code growth} is told the heap bytes of the result before they are allocated. */
+    public PartialSeries evaluate(
+            TraceTable table, SearchStats stats, BooleanSupplier cancelled, LongConsumer growth) {
+        PartialSeries result = new PartialSeries(this, growth);
         long spans = 0;
         for (int u = 0; u < units.size(); u++) {
             MetricsUnit unit = units.get(u);
@@ -218,7 +225,7 @@ public final class MetricsPlan {
      * @throws SeriesLimitException if the intervals are too many for even one series
      */
     public PartialSeries empty() {
-        return new PartialSeries(this);
+        return new PartialSeries(this, _ -> {});
     }
 
     /**

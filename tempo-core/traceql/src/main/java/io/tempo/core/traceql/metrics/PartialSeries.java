@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /**
  * What some tables contribute to the answer of a metrics query: counts, extremes and sums by group
@@ -20,9 +21,9 @@ public final class PartialSeries {
     private final List<UnitSeries> units = new ArrayList<>();
     private final long exemplarBytes;
 
-    PartialSeries(MetricsPlan plan) {
+    PartialSeries(MetricsPlan plan, LongConsumer growth) {
         this.plan = plan;
-        this.memory = new SeriesMemory(plan.request(), plan.units().size());
+        this.memory = new SeriesMemory(plan.request(), plan.units().size(), growth);
         long exemplars = 0;
         for (MetricsUnit unit : plan.units()) {
             units.add(unit.empty(memory));
@@ -121,7 +122,7 @@ public final class PartialSeries {
      */
     public static PartialSeries fromBytes(MetricsPlan plan, byte[] bytes, TimeAxis axis) {
         AxisShift shift = AxisShift.of(axis, plan.request().axis(), plan.request().instant());
-        PartialSeries series = new PartialSeries(plan);
+        PartialSeries series = plan.empty();
         try {
             CodedInputStream in = CodedInputStream.newInstance(bytes);
             in.pushLimit(bytes.length);

@@ -88,7 +88,7 @@ public final class SeriesInput {
     public void addExemplars(TraceTable spans) {
         TableEvaluation evaluation = unit.plan().evaluate(spans, 0, 0, () -> false);
         if (!evaluation.candidates().isEmpty()) {
-            UnitSeries scanned = unit.empty(new SeriesMemory(unit.request(), 1));
+            UnitSeries scanned = unit.empty(new SeriesMemory(unit.request(), 1, _ -> {}));
             scanned.evaluate(spans, evaluation, () -> false);
             series.addExemplars((GroupedSeries) scanned);
         }

@@ -1,20 +1,25 @@
 package io.tempo.core.traceql.metrics;
 
+import java.util.function.LongConsumer;
+
 /** Counts the heap bytes that the series of one partial result take. For one thread. */
 final class SeriesMemory {
 
     private final long maxBytes;
     private final int intervals;
     private final int units;
+    private final LongConsumer growth;
     private long bytes;
 
     /**
      * Starts with nothing taken.
      *
      * @param units how many functions of the query share the memory
+     * @param growth is told the new sum by {@link #reserve}
      * @throws SeriesLimitException if not even one series fits: a count without spans has one, too
      */
-    SeriesMemory(MetricsRequest request, int units) {
+    SeriesMemory(MetricsRequest request, int units, LongConsumer growth) {
+        this.growth = growth;
         this.units = units;
         this.maxBytes = request.maxBytes();
         this.intervals = request.axis().intervals();
@@ -56,6 +61,7 @@ final class SeriesMemory {
             throw new SeriesLimitException(series, intervals, maxBytes);
         }
         bytes += more;
+        growth.accept(bytes);
     }
 
     /** Gives memory back. */
