@@ -154,7 +154,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                         this::syncLogs);
     }
 
-    /** Heap bytes of all columns. */
+    /** Heap bytes of all columns, and of the blocks that are being written. */
     public long memoryBytes() {
         return context.memory().held();
     }

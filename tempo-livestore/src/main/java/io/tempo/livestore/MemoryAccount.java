@@ -12,6 +12,7 @@ final class MemoryAccount {
     private final AtomicLong segments = new AtomicLong();
     private final AtomicLong overhead = new AtomicLong();
     private final AtomicLong heads = new AtomicLong();
+    private final AtomicLong writing = new AtomicLong();
     private final RetainedColumns retained = new RetainedColumns();
 
     MemoryAccount(long limit) {
@@ -32,9 +33,14 @@ final class MemoryAccount {
         return retained;
     }
 
-    /** The used bytes and the retained ones. */
+    /** Counts the buffers of block writers. They are beyond the limit, since writing makes room. */
+    void addWriting(long bytes) {
+        writing.addAndGet(bytes);
+    }
+
+    /** The used bytes, the retained ones and those of block writers. */
     long held() {
-        return used() + retained.bytes();
+        return used() + retained.bytes() + writing.get();
     }
 
     /** Counts memory that writing blocks does not free: local blocks, tables of live traces. */

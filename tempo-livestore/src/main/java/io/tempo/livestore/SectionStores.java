@@ -105,7 +105,7 @@ public final class SectionStores implements AutoCloseable {
         return store;
     }
 
-    /** Heap bytes of all columns. */
+    /** Heap bytes of all columns, and of the blocks that are being written. */
     public long memoryBytes() {
         return context.memory().held();
     }

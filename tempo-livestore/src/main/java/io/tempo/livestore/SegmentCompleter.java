@@ -29,6 +29,9 @@ final class SegmentCompleter {
     /** Spans that move to the head under one hold of the tenant's lock. */
     private static final int SPANS_PER_CARRY = 2000;
 
+    /** What a block writer takes of the heap, about, relative to its segment. */
+    private static final double WRITER_SHARE = 2.0 / 3;
+
     private final LiveContext context;
     private final LocalBlocks blocks;
     private final TaskQueue tasks;
@@ -87,6 +90,8 @@ final class SegmentCompleter {
             metrics.completionRetries.increment();
         }
         long start = System.nanoTime();
+        long writerBytes = (long) (segment.memoryBytes() * WRITER_SHARE);
+        context.memory().addWriting(writerBytes);
         try {
             LocalBlock block = complete(tenant, segment);
             metrics.blocksCompleted.increment();
@@ -111,6 +116,8 @@ final class SegmentCompleter {
                     // Failures of disks need no stack trace.
                     e instanceof IOException ? null : e);
             return false;
+        } finally {
+            context.memory().addWriting(-writerBytes);
         }
     }
 

@@ -16,6 +16,8 @@ import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.Arrays;
 import java.util.List;
@@ -62,6 +64,23 @@ class TableRunTest {
                 .isEqualTo(2);
         assertThat(opened).isEqualTo(4);
         memory.takeAll(() -> false).close(); // all of it was given back
+    }
+
+    @ParameterizedTest
+    @CsvSource({"64, 1", "1, 2"})
+    void aJobWhoseSeriesHaveNoRoomBeginsAgainAlone(long megabytes, int attempts) {
+        int traces = 5_000;
+        for (int trace = 2; trace <= traces; trace++) {
+            spans.begin(trace, 1, 0).time(task.startNanos() + 1, 1).end();
+        }
+        SeriesTask byTrace = FrontendKit.series("{ } | count_over_time() by (trace:id)");
+        TableMemory memory = new TableMemory(megabytes << 20, () -> 0);
+
+        JobResult result = TableRun.of(byTrace, CONTROL, memory, run -> run.visit(this::open));
+
+        assertThat(byTrace.plan().finish(byTrace.answerOf(result).series())).hasSize(traces);
+        assertThat(opened).isEqualTo(attempts);
+        assertThat(memory.used()).isZero();
     }
 
     @Test

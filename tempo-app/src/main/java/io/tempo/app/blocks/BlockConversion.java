@@ -107,7 +107,7 @@ final class BlockConversion {
                         spec(meta, id),
                         null,
                         to::create,
-                        () -> Runtime.getRuntime().maxMemory() / 4);
+                        _ -> Runtime.getRuntime().maxMemory() / 4);
         BlockMeta written = null;
         try {
             written = merger.merge(List.of(store.open(meta))).meta();

@@ -127,7 +127,7 @@ final class StoredTraces implements TraceSource {
                             spec,
                             this::others,
                             to::create,
-                            () -> Runtime.getRuntime().maxMemory() / 4)
+                            _ -> Runtime.getRuntime().maxMemory() / 4)
                     .merge(readers)
                     .meta();
         } catch (TraceQlEvaluationException e) {

@@ -99,6 +99,7 @@ final class BackendParts {
                         shell.indexes(store),
                         shell.memory().bytes(MemoryShare.INDEXING),
                         shell.metrics()),
+                shell.memory()::reserveForJob,
                 shell.config().backendWorker().backoff(),
                 shell.config().backendSchedulerClient().grpcClientConfig().backoffConfig(),
                 timeToFinish,

@@ -7,6 +7,9 @@ import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.tasks.PeriodicTask;
 import io.tempo.querier.TableMemory;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -20,18 +23,27 @@ import java.util.function.LongSupplier;
  *
  * <p>Their {@linkplain MemoryShare limits} add up to more than the heap, so they have ranks. Spans,
  * answers and series may always fill their limits, which fit together. Scans and a backend job
- * share what these leave of {@link #USABLE}, and caches shrink to what is left then.
+ * share what these and the block writers leave of {@link #USABLE}, and caches shrink to what is
+ * left then.
  */
 final class HeapBudgets implements AutoCloseable {
 
-    /** Of the heap. The rest is for writing blocks and for garbage collection. */
-    static final double USABLE = 7.0 / 8;
+    private static final Logger LOG = LoggerFactory.getLogger(HeapBudgets.class);
+
+    /** Of the heap. The rest is for the young generation, and for what no budget counts. */
+    static final double USABLE = 3.0 / 4;
 
     /** Caches shrink in steps of this fraction of their limits, and keep one step. */
     private static final int CACHE_STEPS = 16;
 
     /** Of the heap. A merge gets this much at any time, so that blocks do not pile up. */
     private static final double LEAST_FOR_JOB = 1.0 / 40;
+
+    /** Of the heap. If all uses exceed {@link #USABLE} by more, the job has to give way. */
+    private static final double MAX_EXCESS = 1.0 / 32;
+
+    /** Of the heap: how much the limit of jobs grows back in each interval, 1% a minute. */
+    private static final double JOB_LIMIT_STEP = 0.01 / 600;
 
     /** What the others can take meanwhile fits into the rest of the heap. */
     private static final Duration RESIZE_INTERVAL = Duration.ofMillis(100);
@@ -48,6 +60,12 @@ final class HeapBudgets implements AutoCloseable {
 
     private volatile long jobBytes;
 
+    /** The thread of the job, if its reservation can be revoked. Guarded by this. */
+    private Thread jobThread;
+
+    /** Halved by a revocation, so that the next attempt lasts. Guarded by this. */
+    private long jobLimit;
+
     /** The steps that caches may fill now. Guarded by this. */
     private int cacheSteps = CACHE_STEPS;
 
@@ -57,14 +75,14 @@ final class HeapBudgets implements AutoCloseable {
         this.target = target;
         this.multitenant = multitenant;
         this.heapBytes = heapBytes;
+        this.jobLimit = heapBytes;
         long tableBytes = bytes(MemoryShare.TABLES);
         this.tables =
                 new TableMemory(
                         tableBytes,
                         () -> Math.max(liveBytes.getAsLong(), tableBytes - freeBytes()));
         this.resizing =
-                new PeriodicTask(
-                        "cache-sizes", "resizing the caches failed", metrics, this::resizeCaches);
+                new PeriodicTask("cache-sizes", "resizing the caches failed", metrics, this::rebalance);
     }
 
     /** The limit of a use. */
@@ -99,9 +117,10 @@ final class HeapBudgets implements AutoCloseable {
     }
 
     /** Implements {@link JobMemory}. A job leaves a third of what is free to scans. */
-    long reserveForJob(long wantedBytes) {
-        long share = (freeBytes() + jobBytes - tables.used()) * 2 / 3;
+    synchronized long reserveForJob(long wantedBytes) {
+        long share = Math.min(jobLimit, (freeBytes() + jobBytes - tables.used()) * 2 / 3);
         jobBytes = Math.min(wantedBytes, Math.max(share, (long) (heapBytes * LEAST_FOR_JOB)));
+        jobThread = jobBytes > heapBytes * LEAST_FOR_JOB ? Thread.currentThread() : null;
         return jobBytes;
     }
 
@@ -122,7 +141,18 @@ final class HeapBudgets implements AutoCloseable {
         return free;
     }
 
-    synchronized void resizeCaches() {
+    /** Makes the job and the caches give way to the other uses, or grow again. */
+    synchronized void rebalance() {
+        jobLimit = Math.min(heapBytes, jobLimit + (long) (heapBytes * JOB_LIMIT_STEP));
+        if (jobThread != null && tables.used() - freeBytes() > heapBytes * MAX_EXCESS) {
+            LOG.info(
+                    "Interrupting the backend job, which will be repeated: ingest and queries need"
+                            + " its {} MiB of memory",
+                    jobBytes >> 20);
+            jobLimit = jobBytes / 2;
+            jobThread.interrupt();
+            jobThread = null;
+        }
         long wanted = Math.max(1, caches.stream().mapToLong(Cache::maxBytes).sum());
         int steps =
                 Math.clamp(CACHE_STEPS * (freeBytes() - tables.used()) / wanted, 1, CACHE_STEPS);

@@ -52,12 +52,12 @@ class HeapBudgetsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "ALL, false, 89",
+        "ALL, false, 78",
         "ALL, true, 89",
         "DISTRIBUTOR, true, 25",
-        "LIVE_STORE, true, 86",
-        "QUERY_FRONTEND, true, 81",
-        "QUERIER, true, 87",
+        "LIVE_STORE, true, 75",
+        "QUERY_FRONTEND, true, 73",
+        "QUERIER, true, 73",
         "METRICS_GENERATOR, true, 50",
         "BLOCK_BUILDER, true, 9",
         "BACKEND_SCHEDULER, true, 9",
@@ -70,7 +70,7 @@ class HeapBudgetsTest {
             bytes += heap.reserveForJob(BlockMerger.DEFAULT_MEMORY_BYTES);
         }
         try (var _ = heap.tables().take(heap.tables().free(), () -> false)) {
-            heap.resizeCaches();
+            heap.rebalance();
             bytes += heap.tables().used();
             bytes += cacheLimits.values().stream().mapToLong(Long::longValue).sum();
         }
@@ -81,10 +81,10 @@ class HeapBudgetsTest {
     void aMergeGetsLessWhileTheHeapIsShortAndCachesGiveWayToIt() {
         HeapBudgets heap = withCaches(Target.ALL, false);
         long wanted = BlockMerger.DEFAULT_MEMORY_BYTES;
-        heap.countLiveColumns(() -> heap.bytes(MemoryShare.LIVE_COLUMNS));
+        heap.countLiveColumns(() -> heap.bytes(MemoryShare.LIVE_COLUMNS) / 2);
 
         assertThat(heap.reserveForJob(wanted)).isEqualTo(wanted);
-        heap.resizeCaches();
+        heap.rebalance();
         assertThat(cacheLimits.get(MemoryShare.COLUMN_CACHE)).isLessThan(HEAP / 8);
 
         fill(heap);
@@ -93,18 +93,59 @@ class HeapBudgetsTest {
     }
 
     @Test
+    void aJobIsInterruptedWhenOthersNeedItsMemoryAndGetsLessForAWhile() {
+        HeapBudgets heap = withCaches(Target.ALL, false);
+        long wanted = BlockMerger.DEFAULT_MEMORY_BYTES;
+        assertThat(heap.reserveForJob(wanted)).isEqualTo(wanted);
+        heap.rebalance();
+        assertThat(Thread.interrupted()).isFalse();
+
+        fill(heap);
+        heap.rebalance();
+        assertThat(Thread.interrupted()).isTrue();
+        heap.rebalance();
+        assertThat(Thread.interrupted()).as("once").isFalse();
+
+        assertThat(heap.reserveForJob(wanted)).isEqualTo(HEAP / 40);
+        heap.rebalance();
+        assertThat(Thread.interrupted()).as("a job keeps its minimum").isFalse();
+
+        heap.countLiveColumns(() -> 0);
+        GUARANTEED.forEach(share -> heap.budget(share).release(heap.bytes(share)));
+        assertThat(heap.reserveForJob(wanted)).isBetween(wanted / 2, wanted * 2 / 3);
+        for (int i = 0; i < 10_000; i++) {
+            heap.rebalance();
+        }
+        assertThat(heap.reserveForJob(wanted)).isEqualTo(wanted);
+    }
+
+    @Test
+    void aJobAlsoGivesWayToScansThatBeganWhileMemoryWasFree() {
+        HeapBudgets heap = withCaches(Target.ALL, false);
+        heap.reserveForJob(BlockMerger.DEFAULT_MEMORY_BYTES);
+        try (var _ = heap.tables().take(heap.tables().free(), () -> false)) {
+            heap.rebalance();
+            assertThat(Thread.interrupted()).isFalse();
+
+            heap.countLiveColumns(() -> HEAP / 8);
+            heap.rebalance();
+            assertThat(Thread.interrupted()).isTrue();
+        }
+    }
+
+    @Test
     void cachesGiveWayAndGrowAgain() {
         HeapBudgets heap = withCaches(Target.ALL, false);
         heap.countLiveColumns(() -> heap.bytes(MemoryShare.LIVE_COLUMNS));
-        heap.resizeCaches();
+        heap.rebalance();
         assertThat(cacheLimits).containsEntry(MemoryShare.COLUMN_CACHE, HEAP / 8);
 
         fill(heap);
-        heap.resizeCaches();
+        heap.rebalance();
         assertThat(cacheLimits.get(MemoryShare.COLUMN_CACHE)).isLessThan(HEAP / 16);
 
         GUARANTEED.forEach(share -> heap.budget(share).release(heap.bytes(share)));
-        heap.resizeCaches();
+        heap.rebalance();
         assertThat(cacheLimits).containsEntry(MemoryShare.COLUMN_CACHE, HEAP / 8);
     }
 }

@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * The planned merges of all tenants. The plan is renewed once all merges were handed out and the
@@ -249,8 +250,9 @@ final class MergeQueue {
             merges.addAll(MergeSelection.selectSmall(small, limits, windows, since, now));
         }
         merges.addAll(MergeSelection.select(large, limits, since, now));
-        Set<BlockMeta> changing = new HashSet<>(live);
-        free.forEach(changing::remove);
+        Set<UUID> freeIds = free.stream().map(BlockMeta::blockId).collect(Collectors.toSet());
+        List<BlockMeta> changing = new ArrayList<>(live);
+        changing.removeIf(block -> freeIds.contains(block.blockId()));
         merges.forEach(changing::addAll);
         merges.addAll(MergeSelection.selectLeftovers(large, changing, limits, since, now));
         return merges;

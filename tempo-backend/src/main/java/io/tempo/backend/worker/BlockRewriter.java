@@ -34,7 +34,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 
 /** Runs jobs, one at a time. */
 public final class BlockRewriter {
@@ -80,10 +79,6 @@ public final class BlockRewriter {
 
     WorkerMetrics metrics() {
         return metrics;
-    }
-
-    JobMemory memory() {
-        return memory;
     }
 
     /** Runs a job. If the thread is interrupted, the result is {@code Returned}. */
@@ -154,9 +149,8 @@ public final class BlockRewriter {
                                     Math.ceilDiv(trace.bytes(), 1 << 20),
                                     OversizedTrace.MAX_BYTES >> 20));
         }
-        LongSupplier bytes = () -> memory.reserve(BlockMerger.DEFAULT_MEMORY_BYTES);
         BlockMerger.Merged merged =
-                new BlockMerger(spec(job), filter, store::create, bytes).merge(inputs);
+                new BlockMerger(spec(job), filter, store::create, memory::reserve).merge(inputs);
         metrics.rewritten(job, merged);
         return new BlockJobResult.Rewritten(merged.meta());
     }
@@ -193,6 +187,8 @@ public final class BlockRewriter {
                 traces instanceof TraceSelector selector && selector.isSpanFilter()
                         ? List.of()
                         : others;
+        // Counted only: the limit of a trace must not depend on the load.
+        memory.reserve(ASSEMBLED_BYTES);
         List<TraceId> found = new ArrayList<>();
         for (BlockReader input : inputs) {
             try {

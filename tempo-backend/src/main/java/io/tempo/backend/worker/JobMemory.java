@@ -5,7 +5,8 @@ package io.tempo.backend.worker;
 public interface JobMemory {
 
     /**
-     * Replaces the reservation; does not wait.
+     * Replaces the reservation; does not wait. Until it is released, the calling thread is
+     * interrupted if other uses need the memory.
      *
      * @param wantedBytes 0 releases it
      * @return the bytes that are reserved now: fewer than wanted if the heap is short

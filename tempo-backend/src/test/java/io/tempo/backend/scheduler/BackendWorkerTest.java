@@ -41,6 +41,7 @@ class BackendWorkerTest {
                 "worker",
                 server.rewriter,
                 server.indexer,
+                server.memory,
                 PAUSES,
                 PAUSES,
                 timeToFinish,

@@ -14,6 +14,7 @@ import io.tempo.backend.scheduler.state.SchedulerSettings;
 import io.tempo.backend.scheduler.state.Time;
 import io.tempo.backend.worker.BlockIndexer;
 import io.tempo.backend.worker.BlockRewriter;
+import io.tempo.backend.worker.JobMemory;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSpec;
@@ -113,12 +114,13 @@ final class Simulation {
                         store, list, TestBlocks.DEFAULT_POLLING, t -> true, clock, metrics);
         volatile long freeBytes = Long.MAX_VALUE;
         volatile long reservedBytes;
+        final JobMemory memory = wanted -> reservedBytes = Math.min(wanted, freeBytes);
         final BlockRewriter rewriter =
                 new BlockRewriter(
                         store,
                         config.storage().trace().block(),
                         t -> List.of(),
-                        wanted -> reservedBytes = Math.min(wanted, freeBytes),
+                        memory,
                         clock,
                         metrics);
         final IndexStore indexes = new IndexStore(store, 4 << 20);

@@ -18,11 +18,15 @@ final class AnswerMemory {
 
     private final MemoryBudget budget;
 
+    /** Job results that wait to be merged: a third, which leaves room for the largest answer. */
+    private final MemoryBudget unmerged;
+
     /** Only tenants that hold memory. */
     private final Map<String, Long> held = new HashMap<>();
 
     AnswerMemory(MemoryBudget budget) {
         this.budget = budget;
+        this.unmerged = new MemoryBudget(budget.limit() / 3);
     }
 
     MemoryBudget budget() {
@@ -44,6 +48,18 @@ final class AnswerMemory {
             held.merge(tenant, bytes, Long::sum);
         }
         return taken;
+    }
+
+    /** Takes memory for a job result that has to wait for others; false if there is none. */
+    synchronized boolean tryAcquireUnmerged(long bytes) {
+        return bytes <= unmerged.limit() - unmerged.used()
+                && budget.tryAcquire(bytes)
+                && unmerged.tryAcquire(bytes);
+    }
+
+    void releaseUnmerged(long bytes) {
+        unmerged.release(bytes);
+        budget.release(bytes);
     }
 
     synchronized void release(String tenant, long bytes) {

@@ -275,20 +275,16 @@ public final class QueryFrontend {
             int maxSeries,
             PartialAnswers<MetricsAnswer> partial)
             throws InterruptedException {
-        PartialSeries all = task.plan().empty();
+        PartialSeries all = task.plan().empty(session::hold);
         TimeAxis axis = task.plan().request().axis();
         BlockSelection selection = selector.open(session, task);
         rollups.add(task.plan(), selection, all);
-        session.hold(all.memoryBytes());
         selection.exclude(task.condition());
         QueryRun.Plan plan =
                 new QueryRun.Plan(
                         plan(session, task, selection, config.metrics().targetBytesPerJob()),
                         job -> true,
-                        (job, result) -> {
-                            all.add(task.answerOf(result).series());
-                            session.hold(all.memoryBytes());
-                        },
+                        (job, result) -> all.add(task.answerOf(result).series()),
                         true, // sums of floats depend on their order, if only a little
                         () -> 0,
                         config.metrics().concurrentJobs(),

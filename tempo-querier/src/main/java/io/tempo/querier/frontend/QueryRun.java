@@ -9,6 +9,7 @@ import io.tempo.querier.job.SplitJobException;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -25,6 +26,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The jobs of one query on their way: handed out in order to queriers that ask for them, done again
@@ -43,6 +45,9 @@ final class QueryRun implements JobQueue.Source {
     /** And the memory that they may take, about; one result may always wait. */
     private static final long MAX_UNMERGED_BYTES = 32 << 20;
 
+    /** Smaller results wait without taking memory for answers. */
+    private static final long MIN_COUNTED_BYTES = 16 << 10;
+
     /** A querier may have this many jobs of a query however large their results are. */
     private static final int LEAST_JOBS_PER_QUERIER = 8;
 
@@ -55,6 +60,7 @@ final class QueryRun implements JobQueue.Source {
     private final JobQueue queue;
     private final QueryContext query;
     private final ResultCache cache;
+    private final AnswerMemory memory;
     private final Predicate<UUID> incomplete;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -148,9 +154,11 @@ final class QueryRun implements JobQueue.Source {
             Plan plan,
             JobQueue queue,
             ResultCache cache,
+            AnswerMemory memory,
             QueryContext query,
             Predicate<UUID> incomplete) {
         this.cache = cache;
+        this.memory = memory;
         this.plan = plan;
         this.queue = queue;
         this.query = query;
@@ -172,7 +180,8 @@ final class QueryRun implements JobQueue.Source {
             Attempt attempt = nextAgain(room);
             if (attempt == null
                     && (finished.size() - unmergedHits >= MAX_UNMERGED
-                            || unmergedBytes > MAX_UNMERGED_BYTES)) {
+                            || unmergedBytes > MAX_UNMERGED_BYTES
+                            || again.stream().anyMatch(other -> other.deferred))) {
                 // What is merged next is done already, under way, or among those to do again.
                 return null;
             }
@@ -230,7 +239,8 @@ final class QueryRun implements JobQueue.Source {
     /** The first job to do again for which the right querier has room. */
     private Attempt nextAgain(JobQueue.Room room) {
         for (Attempt attempt : again) {
-            if (room.isFor(attempt.isScan(), attempt.tried)) {
+            if ((!attempt.deferred || attempt.isFirst())
+                    && room.isFor(attempt.isScan(), attempt.tried)) {
                 again.remove(attempt);
                 return attempt;
             }
@@ -267,6 +277,13 @@ final class QueryRun implements JobQueue.Source {
         private CachedResult cached;
 
         private long bytes;
+
+        /** Of its bytes, those taken from the memory for answers. */
+        private long countedBytes;
+
+        /** Whether an earlier result found no memory to wait in, so that this waits its turn. */
+        private boolean deferred;
+
         private Runnable onCancel = () -> {};
 
         Attempt(Position position, PlannedJob job, int number, Set<JobQueue.Connection> tried) {
@@ -283,6 +300,13 @@ final class QueryRun implements JobQueue.Source {
 
         boolean isScan() {
             return job().isScan();
+        }
+
+        /** Whether all jobs before it are merged. */
+        private boolean isFirst() {
+            return Stream.of(underWay, finished, again)
+                    .flatMap(Collection::stream)
+                    .allMatch(other -> other.position.compareTo(position) >= 0);
         }
 
         @Override
@@ -338,16 +362,30 @@ final class QueryRun implements JobQueue.Source {
                 if (!jobResult.work().unreadable().isEmpty() && number < plan.attempts()) {
                     repeat(number + 1);
                 } else if (!stopped) {
-                    result = jobResult;
-                    bytes = size;
-                    finished.add(this);
-                    unmergedBytes += size;
+                    keepOrDefer(jobResult, size);
                     largestBytes = Math.max(largestBytes, size);
                 }
                 underWay.remove(this);
                 changed.signalAll();
             } finally {
                 lock.unlock();
+            }
+        }
+
+        /** It cannot wait for memory: the jobs before it may need its querier. */
+        private void keepOrDefer(JobResult jobResult, long size) {
+            long counted = size < MIN_COUNTED_BYTES || isFirst() ? 0 : size;
+            if (counted == 0 || memory.tryAcquireUnmerged(counted)) {
+                result = jobResult;
+                bytes = size;
+                countedBytes = counted;
+                finished.add(this);
+                unmergedBytes += size;
+            } else {
+                Attempt later = new Attempt(position, job, number, new HashSet<>());
+                later.deferred = true;
+                again.add(later);
+                retried++;
             }
         }
 
@@ -593,6 +631,7 @@ final class QueryRun implements JobQueue.Source {
         }
         finished.remove();
         unmergedBytes -= first.bytes;
+        memory.releaseUnmerged(first.countedBytes);
         pending[first.position.index] -= first.job.pieces();
         unmergedHits -= first.cached == null ? 0 : 1;
         JobWork done = first.cached == null ? first.result.work() : first.cached.work();
@@ -660,6 +699,7 @@ final class QueryRun implements JobQueue.Source {
             // Jobs that end later must not keep recent data or the answer in memory until then.
             plan = Plan.OVER;
             again.clear();
+            finished.forEach(attempt -> memory.releaseUnmerged(attempt.countedBytes));
             finished.clear();
         } finally {
             lock.unlock();

@@ -143,7 +143,7 @@ final class QuerySession implements AutoCloseable {
     /** Runs jobs until all are done; {@code merged} is as for {@link QueryRun#await}. */
     void run(QueryRun.Plan plan, JobQueue queue, Consumer<QueryRun> merged)
             throws InterruptedException {
-        QueryRun run = new QueryRun(plan, queue, cache, query, this::isIncomplete);
+        QueryRun run = new QueryRun(plan, queue, cache, answers, query, this::isIncomplete);
         running = run;
         try {
             run.await(admission, () -> merged.accept(run));

@@ -136,7 +136,7 @@ public final class FrontendKit {
         return new FrontendKit(new RecentSource.Partitions(owners), 1L << 30, yaml);
     }
 
-    private FrontendKit(RecentSource recent, long answerBytes, String... yaml) throws IOException {
+    FrontendKit(RecentSource recent, long answerBytes, String... yaml) throws IOException {
         this.config =
                 ConfigLoader.loadYaml(
                                 "test.yaml",

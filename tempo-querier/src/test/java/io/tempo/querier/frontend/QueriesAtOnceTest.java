@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.Seeds;
@@ -110,6 +111,7 @@ final class QueriesAtOnceTest {
                                     ATTEMPTS),
                             queue,
                             ResultCache.of(new BlockList(Clock.systemUTC()), 0),
+                            new AnswerMemory(new MemoryBudget(0)),
                             FrontendKit.query(
                                     gone,
                                     fate == Fate.TIMED_OUT ? Duration.ofMillis(20) : Duration.ZERO),

@@ -1,9 +1,11 @@
 package io.tempo.querier.frontend;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.testing.Eventually;
 import io.tempo.querier.job.Answer;
@@ -21,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -43,6 +46,8 @@ final class QueryRunTest {
 
     private final JobQueue queue = new JobQueue(10, new FrontendMetrics(new SimpleMeterRegistry()));
     private final LinkedBlockingQueue<JobQueue.Assignment> given = new LinkedBlockingQueue<>();
+
+    private final MemoryBudget answers = new MemoryBudget(3 << 20);
 
     /** By the thread of the query. */
     private final List<Job> merged = new CopyOnWriteArrayList<>();
@@ -68,7 +73,7 @@ final class QueryRunTest {
 
     private CompletableFuture<Void> run(QueryRun.Plan plan, QueryContext query) {
         ResultCache none = ResultCache.of(new BlockList(Clock.systemUTC()), 0);
-        QueryRun run = new QueryRun(plan, queue, none, query, block -> false);
+        QueryRun run = new QueryRun(plan, queue, none, new AnswerMemory(answers), query, block -> false);
         return CompletableFuture.runAsync(
                 () -> {
                     try (JobQueue.Admission admission = queue.admit("t")) {
@@ -108,6 +113,48 @@ final class QueryRunTest {
         }
         query.join();
         assertThat(merged).hasSize(count);
+    }
+
+    /** A result of 0.75 MiB: one may wait in the memory for answers, two may not. */
+    private static JobResult large() {
+        return new JobResult(new Answer.Places(Collections.nCopies(6 << 10, null)), JobWork.NONE);
+    }
+
+    @Test
+    void aResultWithoutMemoryToWaitInIsComputedAgainWhenItIsNext() throws Exception {
+        queue.connect(3, new TestWorker(given::add));
+        List<PlannedJob> jobs = jobs(3);
+        CompletableFuture<Void> query =
+                run(new QueryRun.Plan(jobs, job -> true, this::merge, true, () -> 0, 3, 1));
+        List<JobQueue.Assignment> begun = List.of(given.take(), given.take(), given.take());
+
+        begun.get(1).succeed(large());
+        begun.get(2).succeed(large());
+        assertThat(answers.used()).isEqualTo(large().answer().memoryBytes());
+        assertThat(given).isEmpty();
+
+        begun.get(0).succeed(large());
+        JobQueue.Assignment again = given.take();
+        assertThat(again.job()).isEqualTo(begun.get(2).job());
+        Eventually.until("the others are merged", () -> merged.size() == 2);
+        assertThat(answers.tryAcquire(answers.limit())).as("all was given back").isTrue();
+        again.succeed(large());
+        query.join();
+        assertThat(merged).isEqualTo(jobs.stream().map(PlannedJob::job).toList());
+    }
+
+    @Test
+    void aQueryThatFailsGivesBackTheMemoryOfItsWaitingResults() throws Exception {
+        queue.connect(2, new TestWorker(given::add));
+        CompletableFuture<Void> query =
+                run(new QueryRun.Plan(jobs(2), job -> true, this::merge, true, () -> 0, 2, 1));
+        JobQueue.Assignment first = given.take();
+        given.take().succeed(large());
+        assertThat(answers.used()).isPositive();
+
+        first.fail(new IllegalStateException("broken"));
+        assertThatThrownBy(query::join).hasRootCauseMessage("broken");
+        assertThat(answers.used()).isZero();
     }
 
     @Test

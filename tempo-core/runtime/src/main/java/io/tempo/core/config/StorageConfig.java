@@ -44,7 +44,7 @@ public record StorageConfig(Trace trace) {
 
         public Trace {
             // As in Tempo, zero stands for the default.
-            blocklistPoll = blocklistPoll.isZero() ? Duration.ofMinutes(5) : blocklistPoll;
+            blocklistPoll = blocklistPoll.isPositive() ? blocklistPoll : Duration.ofMinutes(5);
         }
 
         @Override

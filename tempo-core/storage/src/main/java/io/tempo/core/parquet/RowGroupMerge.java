@@ -6,6 +6,7 @@ import io.tempo.core.parquet.schema.ParquetSchema;
 import io.tempo.core.parquet.schema.PhysicalType;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -147,6 +148,9 @@ final class RowGroupMerge {
 
     /** Writes the next leaf. */
     void write(Leaf leaf, ParquetWriter out) throws IOException {
+        if (Thread.interrupted()) {
+            throw new InterruptedIOException("a merge was interrupted");
+        }
         LeafGroup group = groups[leaf.ordinal()];
         Shape shape = shape(group);
         LeafData[] data = null;

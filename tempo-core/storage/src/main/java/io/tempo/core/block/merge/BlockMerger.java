@@ -16,7 +16,7 @@ import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Merges blocks into one: parts of a trace that are in several of them become one trace, with the
@@ -57,7 +57,7 @@ public final class BlockMerger {
     private final BlockSpec spec;
     private final DropFilter filter;
     private final Output output;
-    private final LongSupplier memory;
+    private final LongUnaryOperator memory;
     private final BlockSchema schema;
     private final RowMerge rows;
     private BlockWriter block;
@@ -69,11 +69,11 @@ public final class BlockMerger {
      * @param spec of the merged block, with its {@linkplain BlockSpec#withLineage lineage}
      * @param filter selects the traces to drop; null keeps all
      * @param output where the block goes
-     * @param memory gives the approximate heap limit in bytes before each row group; with less,
-     *     that gets smaller. A single trace that needs more exceeds the limit: see {@link
+     * @param memory is asked for heap bytes before each row group, and returns those that it
+     *     grants; with less, the row group gets smaller. A single trace that needs more exceeds the limit: see {@link
      *     OversizedTrace#find}
      */
-    public BlockMerger(BlockSpec spec, DropFilter filter, Output output, LongSupplier memory) {
+    public BlockMerger(BlockSpec spec, DropFilter filter, Output output, LongUnaryOperator memory) {
         this.spec = requireNonNull(spec, "spec");
         requireNonNull(spec.lineage(), "lineage");
         this.filter = filter;
@@ -85,7 +85,7 @@ public final class BlockMerger {
 
     /** Likewise, with {@link #DEFAULT_MEMORY_BYTES}. */
     public BlockMerger(BlockSpec spec, DropFilter filter, Output output) {
-        this(spec, filter, output, () -> DEFAULT_MEMORY_BYTES);
+        this(spec, filter, output, LongUnaryOperator.identity());
     }
 
     /**
@@ -104,7 +104,7 @@ public final class BlockMerger {
         }
         try {
             while (true) {
-                long memoryBytes = memory.getAsLong();
+                long memoryBytes = memory.applyAsLong(DEFAULT_MEMORY_BYTES);
                 MergeInput apart = apart(open);
                 if (apart != null) {
                     apart.copyRowGroup(block());
@@ -164,6 +164,8 @@ public final class BlockMerger {
     private void write(MergePlan plan, long memoryBytes) throws IOException {
         List<RowSource> sources = new ArrayList<>();
         long readAhead = Math.min(MAX_READ_AHEAD_BYTES, memoryBytes / 4 / plan.ranges.size());
+        // The rest of the grant is left to others.
+        memory.applyAsLong(Math.min(memoryBytes, plan.memoryBytes + readAhead * plan.ranges.size()));
         for (MergePlan.Range range : plan.ranges) {
             sources.add(range.input.rows(range.rowGroup, range.fromRow, range.toRow, readAhead));
         }

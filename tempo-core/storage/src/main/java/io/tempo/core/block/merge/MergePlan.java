@@ -56,6 +56,9 @@ final class MergePlan {
     /** Traces that the filter drops. */
     int dropped;
 
+    /** Estimated heap bytes for writing the row group. */
+    long memoryBytes;
+
     /**
      * Takes the next traces from the inputs: enough for a row group, or the rest.
      *
@@ -121,6 +124,7 @@ final class MergePlan {
                 memory += (double) BYTES_PER_COPIED_SPAN * spans;
             }
         }
+        plan.memoryBytes = (long) memory;
         return plan;
     }
 

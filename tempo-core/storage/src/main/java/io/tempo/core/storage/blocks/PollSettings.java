@@ -33,9 +33,6 @@ public record PollSettings(
     public PollSettings {
         concurrency = Math.max(1, concurrency);
         tenantConcurrency = Math.max(1, tenantConcurrency);
-        if (interval.isZero() || interval.isNegative()) {
-            interval = Duration.ofMinutes(5);
-        }
         if (emptyTenantDeletionAge.isZero()) {
             emptyTenantDeletionAge = Duration.ofHours(12);
         }

@@ -82,7 +82,7 @@ class BlockMergerProperties {
                                 Duration.ofDays(1)));
         long memory = random.nextBoolean() ? BlockMerger.DEFAULT_MEMORY_BYTES : 10_000;
         Merged merged =
-                new BlockMerger(lineage, filter, s -> new BlockWriter(s, output), () -> memory)
+                new BlockMerger(lineage, filter, s -> new BlockWriter(s, output), _ -> memory)
                         .merge(readers);
 
         if (expected == null) {

@@ -36,6 +36,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.function.LongUnaryOperator;
 
 class BlockMergerTest {
 
@@ -107,7 +108,7 @@ class BlockMergerTest {
                                 spec.withLineage(lineage),
                                 null,
                                 s -> new BlockWriter(s, output),
-                                () -> memoryBytes)
+                                _ -> memoryBytes)
                         .merge(List.of(BlockReader.open(input, objects)))
                         .meta();
 
@@ -192,6 +193,25 @@ class BlockMergerTest {
         Thread.currentThread().interrupt();
 
         assertThatThrownBy(() -> merge(inputs, null)).isInstanceOf(InterruptedIOException.class);
+    }
+
+    @Test
+    void keepsOnlyTheMemoryThatARowGroupNeedsAndEndsWithinItWhenInterrupted() throws IOException {
+        List<BlockReader> inputs = List.of(block(columns(1)), block(columns(2)));
+        List<BlockMeta> metas = inputs.stream().map(BlockReader::meta).toList();
+        BlockSpec spec =
+                BlockSpec.of(UUID.randomUUID(), "t", BlockVersion.VPARQUET5)
+                        .withLineage(BlockLineage.of(metas, NOW, Duration.ofDays(1)));
+        LongUnaryOperator revoking =
+                wanted -> {
+                    if (wanted < BlockMerger.DEFAULT_MEMORY_BYTES) {
+                        Thread.currentThread().interrupt();
+                    }
+                    return wanted;
+                };
+        BlockMerger merger = new BlockMerger(spec, null, s -> new BlockWriter(s, output), revoking);
+
+        assertThatThrownBy(() -> merger.merge(inputs)).isInstanceOf(InterruptedIOException.class);
     }
 
     private Merged merge(List<BlockReader> inputs, DropFilter filter) throws IOException {

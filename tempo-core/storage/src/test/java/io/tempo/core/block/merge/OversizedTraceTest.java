@@ -68,7 +68,7 @@ class OversizedTraceTest {
         MemoryBlock output = new MemoryBlock();
 
         BlockMeta meta =
-                new BlockMerger(spec, null, s -> new BlockWriter(s, output), () -> 80 * MEGABYTE)
+                new BlockMerger(spec, null, s -> new BlockWriter(s, output), _ -> 80 * MEGABYTE)
                         .merge(inputs)
                         .meta();
 

@@ -288,7 +288,7 @@ class BlockListPollerTest {
         BlockMeta a = put(A);
         PollSettings deleting =
                 new PollSettings(
-                        Duration.ZERO,
+                        Duration.ofMinutes(5),
                         50,
                         1,
                         true,
@@ -453,7 +453,7 @@ class BlockListPollerTest {
         put(A);
         PollSettings settings =
                 new PollSettings(
-                        Duration.ZERO,
+                        Duration.ofMinutes(5),
                         50,
                         0,
                         false,
@@ -479,7 +479,7 @@ class BlockListPollerTest {
 
         PollSettings deleting =
                 new PollSettings(
-                        Duration.ZERO,
+                        Duration.ofMinutes(5),
                         50,
                         1,
                         true,

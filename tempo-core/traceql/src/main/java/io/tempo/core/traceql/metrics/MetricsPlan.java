@@ -201,7 +201,7 @@ public final class MetricsPlan {
     /** Likewise; {@code growth} is told the heap bytes of the result before they are allocated. */
     public PartialSeries evaluate(
             TraceTable table, SearchStats stats, BooleanSupplier cancelled, LongConsumer growth) {
-        PartialSeries result = new PartialSeries(this, growth);
+        PartialSeries result = empty(growth);
         long spans = 0;
         for (int u = 0; u < units.size(); u++) {
             MetricsUnit unit = units.get(u);
@@ -225,7 +225,12 @@ public final class MetricsPlan {
      * @throws SeriesLimitException if the intervals are too many for even one series
      */
     public PartialSeries empty() {
-        return new PartialSeries(this, _ -> {});
+        return empty(_ -> {});
+    }
+
+    /** Likewise; {@code growth} is told their heap bytes before they are allocated, and may throw. */
+    public PartialSeries empty(LongConsumer growth) {
+        return new PartialSeries(this, growth);
     }
 
     /**

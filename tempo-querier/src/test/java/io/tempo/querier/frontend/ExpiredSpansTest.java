@@ -1,0 +1,137 @@
+package io.tempo.querier.frontend;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.RecentPart;
+import io.tempo.core.recent.RecentView;
+import io.tempo.querier.Querier;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Queries whose recent spans leave memory before they are read. */
+@Timeout(60)
+final class ExpiredSpansTest {
+
+    private static final SpanColumns RECENT = FrontendKit.section(0);
+
+    private final AtomicInteger opened = new AtomicInteger();
+    private final AtomicInteger closed = new AtomicInteger();
+
+    @Test
+    void theQueryBeginsAgainAndCountsEachSpanOnce() throws Exception {
+        MetricsAnswer answer = count(2);
+
+        assertThat(answer.work().unreadable()).isEmpty();
+        assertThat(spans(answer)).isEqualTo(FrontendKit.SPANS);
+        assertThat(opened).hasValue(3);
+    }
+
+    @Test
+    void anAnswerSaysWhatItLacksIfEveryBeginningLosesThem() throws Exception {
+        MetricsAnswer answer = count(Integer.MAX_VALUE);
+
+        assertThat(answer.work().unreadable()).singleElement().asString().contains("left memory");
+        assertThat(spans(answer)).isEqualTo(FrontendKit.SPANS - RECENT.spanCount);
+    }
+
+    /** Counts the spans of stored blocks, and of one in memory that expires in the first views. */
+    private MetricsAnswer count(int expiringViews) throws Exception {
+        RecentSource recent =
+                new RecentSource.InProcess(_ -> view(opened.incrementAndGet() <= expiringViews));
+        FrontendKit kit = new FrontendKit(recent, 1L << 30);
+        for (int block = 1; block < FrontendKit.BLOCKS; block++) {
+            kit.list(block);
+        }
+        try (var _ = new LocalWorkers(kit.queue, new Querier(kit.store), 2);
+                JobQueue _ = kit.queue) {
+            return kit.frontend.metrics(
+                    FrontendKit.query(),
+                    FrontendKit.series("{ } | count_over_time()"),
+                    0,
+                    PartialAnswers.unwanted());
+        } finally {
+            assertThat(closed).hasValue(opened.get());
+            assertThat(kit.answers.used()).isZero();
+        }
+    }
+
+    private static double spans(MetricsAnswer answer) {
+        return Arrays.stream(answer.series().getFirst().values()).filter(v -> v > 0).sum();
+    }
+
+    private RecentView view(boolean expired) {
+        LivePart part = new Part(FrontendKit.id(0), 0, Long.MAX_VALUE, expired);
+        return new RecentView() {
+            @Override
+            public long moment() {
+                return 1;
+            }
+
+            @Override
+            public Arrivals since(long moment) {
+                return new Arrivals(parts(), _ -> true);
+            }
+
+            @Override
+            public Set<UUID> blockIds() {
+                return Set.of(part.blockId());
+            }
+
+            @Override
+            public List<RecentPart> parts() {
+                return List.of(part);
+            }
+
+            @Override
+            public void close() {
+                closed.incrementAndGet();
+            }
+        };
+    }
+
+    private record Part(UUID blockId, long startNanos, long endNanos, boolean isExpired)
+            implements LivePart {
+
+        @Override
+        public int traceCount() {
+            return RECENT.traceCount;
+        }
+
+        @Override
+        public int spanCount() {
+            return RECENT.spanCount;
+        }
+
+        @Override
+        public TraceTable table() {
+            if (isExpired) {
+                throw new UncheckedIOException(new IOException("the spans left memory"));
+            }
+            return new SpanTable(RECENT);
+        }
+
+        @Override
+        public boolean contains(TraceId id) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public SpanColumns find(TraceId id) {
+            throw new UnsupportedOperationException();
+        }
+    }
+}
