@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * The spans of one request, as ranges of its bytes. Everything in these ranges has been checked by
@@ -155,17 +156,23 @@ public final class SpanBatch {
      * @param to exclusive
      */
     public byte[] encode(int from, int to) {
-        ProtoWriter out = new ProtoWriter(0);
-        for (int s = from; s < to; ) {
-            int resource = spanResource(s);
+        return encode(IntStream.range(from, to).toArray());
+    }
+
+    /** Likewise, the spans of these ascending numbers. */
+    public byte[] encode(int[] spans) {
+        int spanBytes = Arrays.stream(spans).map(span -> spanLength[span]).sum();
+        ProtoWriter out = new ProtoWriter(spanBytes + spanBytes / 8);
+        for (int i = 0; i < spans.length; ) {
+            int resource = spanResource(spans[i]);
             int resourceSpans = out.begin(1);
             out.bytes(1, body, resourceOffset[resource], resourceLength[resource]);
-            while (s < to && spanResource(s) == resource) {
-                int scope = spanScope[s];
+            while (i < spans.length && spanResource(spans[i]) == resource) {
+                int scope = spanScope[spans[i]];
                 int scopeSpans = out.begin(2);
                 out.bytes(1, body, scopeOffset[scope], scopeLength[scope]);
-                for (; s < to && spanScope[s] == scope; s++) {
-                    out.bytes(2, body, spanOffset[s], spanLength[s]);
+                for (; i < spans.length && spanScope[spans[i]] == scope; i++) {
+                    out.bytes(2, body, spanOffset[spans[i]], spanLength[spans[i]]);
                 }
                 out.end(scopeSpans);
             }

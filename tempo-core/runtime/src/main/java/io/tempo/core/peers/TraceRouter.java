@@ -9,7 +9,6 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.otlp.SpanBatchParts;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -21,6 +20,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.IntStream;
 
 /**
  * Splits a request by trace id and hands each part to the member that owns its traces, chosen by
@@ -156,9 +156,11 @@ public final class TraceRouter implements SpanSink {
         }
 
         private ByteBuffer encode(Part part) {
-            return part.spans == batch.spanCount()
-                    ? ByteBuffer.wrap(batch.body(), batch.requestOffset(), batch.wireBytes())
-                    : ByteBuffer.wrap(SpanBatchParts.encode(batch, partOfSpan, part.number));
+            if (part.spans == batch.spanCount()) {
+                return ByteBuffer.wrap(batch.body(), batch.requestOffset(), batch.wireBytes());
+            }
+            IntStream all = IntStream.range(0, batch.spanCount());
+            return ByteBuffer.wrap(batch.encode(all.filter(s -> partOfSpan[s] == part.number).toArray()));
         }
 
         private PushOutcome storeHere(ByteBuffer spans) {
