@@ -1,7 +1,7 @@
 package io.tempo.metricsgen.scrape;
 
+import io.tempo.core.model.Varint;
 import io.tempo.core.otlp.ProtoWriter;
-import io.tempo.core.otlp.Varint;
 import io.tempo.metricsgen.series.BucketSpans;
 import io.tempo.metricsgen.series.ClassicNames;
 import io.tempo.metricsgen.series.Labels;

@@ -1,7 +1,7 @@
 package io.tempo.core.load;
 
 import io.tempo.core.model.BigEndian;
-import io.tempo.core.otlp.LittleEndian;
+import io.tempo.core.model.LittleEndian;
 import io.tempo.core.otlp.ProtoWriter;
 
 import java.nio.charset.StandardCharsets;

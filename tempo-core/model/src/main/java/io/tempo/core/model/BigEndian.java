@@ -21,4 +21,20 @@ public final class BigEndian {
     public static void putLong(byte[] bytes, int offset, long value) {
         LONG.set(bytes, offset, value);
     }
+
+    /**
+     * The first eight bytes as an unsigned number that sorts as the bytes do; missing ones are 0.
+     */
+    public static long prefix(byte[] bytes, int from, int length) {
+        if (from + 8 <= bytes.length) {
+            long first = getLong(bytes, from);
+            return length >= 8 ? first : length == 0 ? 0 : first & (-1L << (64 - 8 * length));
+        }
+        long first = 0;
+        int n = Math.min(length, 8);
+        for (int i = 0; i < n; i++) {
+            first |= (bytes[from + i] & 0xFFL) << (56 - 8 * i);
+        }
+        return first;
+    }
 }

@@ -1,8 +1,5 @@
 package io.tempo.core.model;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
 import java.security.SecureRandom;
 
 /**
@@ -14,11 +11,6 @@ import java.security.SecureRandom;
  * (Wang Yi, 2019). Thread-safe.
  */
 public final class SeededHash {
-
-    private static final VarHandle LONG =
-            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-    private static final VarHandle INT =
-            MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
     private static final long SECRET_1;
     private static final long SECRET_2;
@@ -39,17 +31,17 @@ public final class SeededHash {
         int p = offset;
         int end = offset + length;
         for (; end - p > 16; p += 16) {
-            h = fold((long) LONG.get(bytes, p) ^ SECRET_1, (long) LONG.get(bytes, p + 8) ^ h);
+            h = fold(LittleEndian.getLong(bytes, p) ^ SECRET_1, LittleEndian.getLong(bytes, p + 8) ^ h);
         }
         int rest = end - p;
         long a = 0;
         long b = 0;
         if (rest >= 8) {
-            a = (long) LONG.get(bytes, p);
-            b = (long) LONG.get(bytes, end - 8);
+            a = LittleEndian.getLong(bytes, p);
+            b = LittleEndian.getLong(bytes, end - 8);
         } else if (rest >= 4) {
-            a = (int) INT.get(bytes, p);
-            b = (int) INT.get(bytes, end - 4);
+            a = LittleEndian.getInt(bytes, p);
+            b = LittleEndian.getInt(bytes, end - 4);
         } else if (rest > 0) {
             a = (bytes[p] & 0xFF) << 16 | (bytes[p + rest / 2] & 0xFF) << 8 | bytes[end - 1] & 0xFF;
         }

@@ -2,6 +2,7 @@ package io.tempo.core.otlp;
 
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.model.ByteRanges;
+import io.tempo.core.model.LittleEndian;
 import io.tempo.core.model.ValueType;
 
 import java.util.Arrays;

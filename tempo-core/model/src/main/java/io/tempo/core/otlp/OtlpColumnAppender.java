@@ -3,6 +3,7 @@ package io.tempo.core.otlp;
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.BigEndian;
+import io.tempo.core.model.LittleEndian;
 
 import java.util.Arrays;
 

@@ -3,6 +3,7 @@ package io.tempo.core.otlp;
 import com.fasterxml.jackson.core.JsonGenerator;
 
 import io.tempo.core.json.Json;
+import io.tempo.core.model.LittleEndian;
 import io.tempo.core.otlp.MessageType.Field;
 
 import java.io.ByteArrayOutputStream;

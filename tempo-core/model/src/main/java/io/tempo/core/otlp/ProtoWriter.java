@@ -1,5 +1,8 @@
 package io.tempo.core.otlp;
 
+import io.tempo.core.model.LittleEndian;
+import io.tempo.core.model.Varint;
+
 import java.util.Arrays;
 
 /**
@@ -54,9 +57,8 @@ public final class ProtoWriter {
     void fixed32(int field, int value) {
         ensure(20);
         size = Varint.put(bytes, size, (long) field << 3 | MessageType.FIXED32);
-        for (int shift = 0; shift < 32; shift += 8) {
-            bytes[size++] = (byte) (value >>> shift);
-        }
+        LittleEndian.putInt(bytes, size, value);
+        size += 4;
     }
 
     /** A number without its field, for what is between {@link #begin} and {@link #end}. */

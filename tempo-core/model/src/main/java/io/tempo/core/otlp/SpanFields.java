@@ -1,6 +1,7 @@
 package io.tempo.core.otlp;
 
 import io.tempo.core.model.BigEndian;
+import io.tempo.core.model.LittleEndian;
 
 import java.util.List;
 

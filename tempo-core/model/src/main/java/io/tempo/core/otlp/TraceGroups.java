@@ -2,6 +2,7 @@ package io.tempo.core.otlp;
 
 import io.tempo.core.model.SeededHash;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.Varint;
 
 import java.util.Arrays;
 import java.util.Objects;

@@ -1,5 +1,7 @@
 package io.tempo.core.otlp;
 
+import io.tempo.core.model.LittleEndian;
+
 /**
  * Walks over the fields of an encoded message that is known to be well-formed. For paths that are
  * not hot; it does no checks of its own.

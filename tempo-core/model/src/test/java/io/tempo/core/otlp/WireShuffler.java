@@ -1,5 +1,7 @@
 package io.tempo.core.otlp;
 
+import io.tempo.core.model.Varint;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.model.LittleEndian;
+
 import java.util.Arrays;
 
 /**

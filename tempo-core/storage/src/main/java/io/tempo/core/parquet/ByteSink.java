@@ -1,5 +1,8 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.model.LittleEndian;
+import io.tempo.core.model.Varint;
+
 import java.io.OutputStream;
 import java.util.Arrays;
 
@@ -65,12 +68,7 @@ final class ByteSink extends OutputStream {
     /** An unsigned number, seven bits a byte, the lowest first. */
     void putVarint(long value) {
         reserve(10);
-        long rest = value;
-        while ((rest & ~0x7FL) != 0) {
-            bytes[size++] = (byte) (rest | 0x80);
-            rest >>>= 7;
-        }
-        bytes[size++] = (byte) rest;
+        size = Varint.put(bytes, size, value);
     }
 
     /** A signed number as an unsigned one: 0, -1, 1, -2, … */

@@ -1,5 +1,7 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.model.LittleEndian;
+
 /** A place in a byte array that decoders advance; never past {@code end}. */
 final class ByteSource {
 

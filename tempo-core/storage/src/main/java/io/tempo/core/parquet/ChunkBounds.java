@@ -1,6 +1,7 @@
 package io.tempo.core.parquet;
 
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.LittleEndian;
 import io.tempo.core.parquet.schema.Leaf;
 
 import org.apache.parquet.format.Statistics;

@@ -1,6 +1,7 @@
 package io.tempo.core.parquet;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.model.LittleEndian;
 import io.tempo.core.parquet.schema.Annotation;
 import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.PhysicalType;

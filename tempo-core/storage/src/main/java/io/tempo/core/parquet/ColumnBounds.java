@@ -1,6 +1,7 @@
 package io.tempo.core.parquet;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.model.LittleEndian;
 
 /**
  * What a column index says about the pages of a column chunk.

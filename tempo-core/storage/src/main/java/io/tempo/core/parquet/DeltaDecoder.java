@@ -1,5 +1,7 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.model.LittleEndian;
+
 /**
  * Reads DELTA_BINARY_PACKED from the first number on; see {@link DeltaEncoder}. Not thread-safe.
  */

@@ -1,5 +1,6 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.model.LittleEndian;
 import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.ParquetSchema;
 

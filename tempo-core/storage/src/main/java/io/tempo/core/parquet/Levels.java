@@ -1,5 +1,7 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.model.LittleEndian;
+
 /** Counts and checks levels, eight at a time. */
 final class Levels {
 

@@ -1,6 +1,8 @@
 package io.tempo.core.parquet;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.model.BigEndian;
+import io.tempo.core.model.LittleEndian;
 import io.tempo.core.parquet.schema.Annotation;
 import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.PhysicalType;
@@ -169,7 +171,7 @@ final class PageBounds {
 
     /** The first bytes in the order of signed longs. */
     private static long prefix(ByteStrings strings, int id) {
-        return LittleEndian.prefix(strings.bytes(), strings.offset(id), strings.length(id))
+        return BigEndian.prefix(strings.bytes(), strings.offset(id), strings.length(id))
                 ^ Long.MIN_VALUE;
     }
 

@@ -1,5 +1,7 @@
 package io.tempo.core.parquet;
 
+import io.tempo.core.model.LittleEndian;
+
 /**
  * Writes the RLE/bit-packed hybrid (Encodings.md, "RLE"): repeated numbers as a run, the rest
  * bit-packed in groups of eight. One pass, which looks for runs only where a group begins.

@@ -3,6 +3,7 @@ package io.tempo.core.parquet;
 import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.Utf8;
+import io.tempo.core.model.LittleEndian;
 
 /**
  * Ensures that string columns contain only valid UTF-8: some readers refuse a whole file otherwise.

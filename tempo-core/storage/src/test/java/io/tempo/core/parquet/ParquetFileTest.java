@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.model.LittleEndian;
 import io.tempo.core.parquet.schema.Annotation;
 import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.ParquetSchema;

@@ -2,6 +2,8 @@ package io.tempo.core.index.file;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tempo.core.model.Varint;
+
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -19,11 +21,8 @@ public final class PageOutput {
 
     /** An unsigned number, seven bits a byte, the lowest first. */
     public void writeVarint(long value) {
-        long rest = value;
-        for (; (rest & ~0x7FL) != 0; rest >>>= 7) {
-            writeByte((int) rest | 0x80);
-        }
-        writeByte((int) rest);
+        reserve(10);
+        size = Varint.put(bytes, size, value);
     }
 
     /** A signed number as a varint: 0, -1, 1, -2, … */

@@ -1,8 +1,7 @@
 package io.tempo.core.index.rollup;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
+import io.tempo.core.model.LittleEndian;
+
 import java.util.Arrays;
 
 /**
@@ -11,9 +10,6 @@ import java.util.Arrays;
  * two more for each doubling. For one thread.
  */
 final class BitOutput {
-
-    private static final VarHandle LONGS =
-            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private byte[] bytes = new byte[32];
     private int size;
@@ -33,7 +29,7 @@ final class BitOutput {
         }
         pending |= value << pendingBits;
         pendingBits += bits;
-        LONGS.set(bytes, size, pending);
+        LittleEndian.putLong(bytes, size, pending);
         size += pendingBits / Byte.SIZE;
         pending >>>= pendingBits & -Byte.SIZE;
         pendingBits %= Byte.SIZE;

@@ -1,8 +1,8 @@
 package io.tempo.core.ingest.kafka;
 
 import io.tempo.core.model.BigEndian;
+import io.tempo.core.model.Varint;
 import io.tempo.core.otlp.TraceGroups;
-import io.tempo.core.otlp.Varint;
 
 import java.util.Arrays;
 

@@ -1,8 +1,6 @@
 package io.tempo.core.traceql.engine;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
+import io.tempo.core.model.LittleEndian;
 
 /**
  * Tests 64 values of a column into a word of bits, without branches. Kinds of spans and the
@@ -10,9 +8,6 @@ import java.nio.ByteOrder;
  * one.
  */
 final class ColumnMasks {
-
-    private static final VarHandle LONGS =
-            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private static final long LOW_SEVEN_BITS = 0x7F7F7F7F7F7F7F7FL;
 
@@ -63,7 +58,7 @@ final class ColumnMasks {
         long word = 0;
         int i = 0;
         for (; i <= count - Long.BYTES; i += Long.BYTES) {
-            long highBits = ((long) LONGS.get(bytes, from + i) + LOW_SEVEN_BITS) & ~LOW_SEVEN_BITS;
+            long highBits = (LittleEndian.getLong(bytes, from + i) + LOW_SEVEN_BITS) & ~LOW_SEVEN_BITS;
             word |= ((highBits * GATHER) >>> 56) << i;
         }
         for (; i < count; i++) {

@@ -1,10 +1,10 @@
-package io.tempo.core.otlp;
+package io.tempo.core.model;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** Reads and writes little-endian numbers in byte arrays, as protobuf's fixed types are. */
+/** Reads and writes little-endian numbers in byte arrays, as protobuf and Parquet have them. */
 public final class LittleEndian {
 
     private static final VarHandle LONG =
@@ -15,12 +15,16 @@ public final class LittleEndian {
 
     private LittleEndian() {}
 
-    static int getInt(byte[] bytes, int offset) {
+    public static int getInt(byte[] bytes, int offset) {
         return (int) INT.get(bytes, offset);
     }
 
-    static long getLong(byte[] bytes, int offset) {
+    public static long getLong(byte[] bytes, int offset) {
         return (long) LONG.get(bytes, offset);
+    }
+
+    public static void putInt(byte[] bytes, int offset, int value) {
+        INT.set(bytes, offset, value);
     }
 
     public static void putLong(byte[] bytes, int offset, long value) {

@@ -1,4 +1,4 @@
-package io.tempo.core.otlp;
+package io.tempo.core.model;
 
 /**
  * Protobuf's variable-length numbers: 7 bits a byte, the lowest first, the top bit set on all but
