@@ -86,6 +86,24 @@ public enum Operator {
         };
     }
 
+    /** Whether this comparison holds for operands whose {@code compareTo} gives {@code order}. */
+    public boolean holds(int order) {
+        return holds(order, 0.0);
+    }
+
+    /** Whether this comparison holds for two numbers; with NaN, only {@code !=} does. */
+    public boolean holds(double left, double right) {
+        return switch (this) {
+            case EQUAL -> left == right;
+            case NOT_EQUAL -> left != right;
+            case LESS -> left < right;
+            case LESS_EQUAL -> left <= right;
+            case GREATER -> left > right;
+            case GREATER_EQUAL -> left >= right;
+            default -> throw new IllegalStateException("not a comparison: " + this);
+        };
+    }
+
     @Override
     public String toString() {
         return symbol;

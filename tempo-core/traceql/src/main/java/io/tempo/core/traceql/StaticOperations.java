@@ -156,37 +156,12 @@ public final class StaticOperations {
 
     private static boolean ordered(Operator operator, Static left, Static right) {
         if (left instanceof IntValue(long a) && right instanceof IntValue(long b)) {
-            return holds(operator, a < b, a == b, a > b);
+            return operator.holds(Long.compare(a, b));
         }
         if (left instanceof StringValue(String a) && right instanceof StringValue(String b)) {
-            int order = compareCodePoints(a, b);
-            return holds(operator, order < 0, order == 0, order > 0);
+            return operator.holds(compareCodePoints(a, b));
         }
-        double a = left.number();
-        double b = right.number();
-        return holds(operator, a < b, a == b, a > b);
-    }
-
-    private static boolean holds(Operator operator, boolean less, boolean equal, boolean greater) {
-        return switch (operator) {
-            case LESS -> less;
-            case LESS_EQUAL -> less || equal;
-            case GREATER -> greater;
-            case GREATER_EQUAL -> greater || equal;
-            case ADD,
-                    SUBTRACT,
-                    MULTIPLY,
-                    DIVIDE,
-                    MODULO,
-                    POWER,
-                    EQUAL,
-                    NOT_EQUAL,
-                    REGEX,
-                    NOT_REGEX,
-                    AND,
-                    OR ->
-                    throw new IllegalArgumentException("not an ordering: " + operator);
-        };
+        return operator.holds(left.number(), right.number());
     }
 
     /** The order of the UTF-8 bytes, which is that of the code points. */

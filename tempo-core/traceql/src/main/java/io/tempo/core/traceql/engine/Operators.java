@@ -83,33 +83,12 @@ final class Operators {
 
     private static boolean ordered(Operator operator, Cell left, Cell right) {
         if (left.type == Type.STRING) {
-            return holds(operator, left.compareText(right));
+            return operator.holds(left.compareText(right));
         }
         if (left.type == Type.INT && right.type == Type.INT) {
-            return holds(operator, Long.compare(left.bits, right.bits));
+            return operator.holds(Long.compare(left.bits, right.bits));
         }
-        double a = left.number();
-        double b = right.number();
-        return switch (operator) {
-            case LESS -> a < b;
-            case LESS_EQUAL -> a <= b;
-            case GREATER -> a > b;
-            case GREATER_EQUAL -> a >= b;
-            default -> throw new IllegalArgumentException("not an ordering: " + operator);
-        };
-    }
-
-    /** Whether an ordering holds for operands that compare as {@code comparison}. */
-    static boolean holds(Operator operator, int comparison) {
-        return switch (operator) {
-            case EQUAL -> comparison == 0;
-            case NOT_EQUAL -> comparison != 0;
-            case LESS -> comparison < 0;
-            case LESS_EQUAL -> comparison <= 0;
-            case GREATER -> comparison > 0;
-            case GREATER_EQUAL -> comparison >= 0;
-            default -> throw new IllegalArgumentException("not a comparison: " + operator);
-        };
+        return operator.holds(left.number(), right.number());
     }
 
     /**

@@ -28,8 +28,7 @@ interface TextTest {
             return (bytes, offset, length) -> !equal.test(bytes, offset, length);
         }
         return (bytes, offset, length) ->
-                Operators.holds(
-                        operator,
+                operator.holds(
                         Arrays.compareUnsigned(
                                 bytes, offset, offset + length, value, 0, value.length));
     }

@@ -49,18 +49,7 @@ final class PostStages {
 
     /** Never for NaN, which is no value. */
     private static boolean holds(Operator operator, double value, double threshold) {
-        if (Double.isNaN(value)) {
-            return false;
-        }
-        return switch (operator) {
-            case EQUAL -> value == threshold;
-            case NOT_EQUAL -> value != threshold;
-            case LESS -> value < threshold;
-            case LESS_EQUAL -> value <= threshold;
-            case GREATER -> value > threshold;
-            case GREATER_EQUAL -> value >= threshold;
-            default -> throw new IllegalStateException(operator.symbol() + " behind a series");
-        };
+        return !Double.isNaN(value) && operator.holds(value, threshold);
     }
 
     private static void addUnlessEmpty(List<PointSeries> result, PointSeries series) {
