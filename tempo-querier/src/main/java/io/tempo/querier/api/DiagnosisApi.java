@@ -6,8 +6,6 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.common.QueryParamsBuilder;
 
-import io.tempo.core.config.QueryFrontendConfig;
-import io.tempo.core.model.TenantId;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.querier.diagnosis.ChangeReport;
 import io.tempo.querier.diagnosis.Changes;
@@ -16,12 +14,9 @@ import io.tempo.querier.diagnosis.ErrorImpact;
 import io.tempo.querier.diagnosis.ErrorReport;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.frontend.Caller;
-import io.tempo.querier.frontend.QueryFrontend;
 
-import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 
 /** {@code /api/errors} and {@code /api/changes}. */
 final class DiagnosisApi {
@@ -29,20 +24,10 @@ final class DiagnosisApi {
     private static final int DEFAULT_STEPS = 60;
     private static final int MAX_STEPS = 1000;
 
-    private final QueryFrontend frontend;
-    private final QueryFrontendConfig config;
-    private final Function<TenantId, QueryLimits> limits;
-    private final Clock clock;
+    private final ApiContext api;
 
-    DiagnosisApi(
-            QueryFrontend frontend,
-            QueryFrontendConfig config,
-            Function<TenantId, QueryLimits> limits,
-            Clock clock) {
-        this.frontend = frontend;
-        this.config = config;
-        this.limits = limits;
-        this.clock = clock;
+    DiagnosisApi(ApiContext api) {
+        this.api = api;
     }
 
     HttpResponse errors(ApiCall call) throws Exception {
@@ -93,7 +78,7 @@ final class DiagnosisApi {
     }
 
     private FrontendTraces source(Caller caller) {
-        return new FrontendTraces(frontend, config, caller);
+        return new FrontendTraces(api.frontend(), api.config(), caller);
     }
 
     /** Query and time range are read and limited as those of a search. */
@@ -105,9 +90,9 @@ final class DiagnosisApi {
         SearchParameters parsed =
                 SearchParameters.parse(
                         new Parameters(search.build()),
-                        config,
-                        limits.apply(caller.first()).maxSearchDuration(),
-                        clock.instant());
+                        api.config(),
+                        api.limits(caller).maxSearchDuration(),
+                        api.clock().instant());
         return Selection.of(
                 parsed.query().orElse(""),
                 parsed.window().startSeconds(),

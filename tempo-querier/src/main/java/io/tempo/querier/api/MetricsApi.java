@@ -4,9 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.common.HttpResponse;
 
-import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.GoDuration;
-import io.tempo.core.model.TenantId;
 import io.tempo.core.tempopb.PartialStatus;
 import io.tempo.core.tempopb.QueryInstantResponse;
 import io.tempo.core.tempopb.QueryRangeResponse;
@@ -17,32 +15,19 @@ import io.tempo.querier.frontend.Explanation;
 import io.tempo.querier.frontend.MetricsAnswer;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.QueryContext;
-import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.job.SeriesTask;
 
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 
 /** {@code /api/metrics/query_range} and {@code /api/metrics/query}, and their streams. */
 final class MetricsApi {
 
-    private final QueryFrontend frontend;
-    private final QueryFrontendConfig config;
-    private final Function<TenantId, QueryLimits> limits;
-    private final Clock clock;
+    private final ApiContext api;
 
-    MetricsApi(
-            QueryFrontend frontend,
-            QueryFrontendConfig config,
-            Function<TenantId, QueryLimits> limits,
-            Clock clock) {
-        this.frontend = frontend;
-        this.config = config;
-        this.limits = limits;
-        this.clock = clock;
+    MetricsApi(ApiContext api) {
+        this.api = api;
     }
 
     /** Always answers in JSON, whatever is accepted, as clients expect. */
@@ -90,9 +75,9 @@ final class MetricsApi {
     private MetricsParameters parseRange(Parameters parameters, Caller caller) throws ApiException {
         return MetricsParameters.parseRange(
                 parameters,
-                config,
-                limits.apply(caller.first()).maxMetricsDuration(),
-                clock.instant());
+                api.config(),
+                api.limits(caller).maxMetricsDuration(),
+                api.clock().instant());
     }
 
     private Reply<QueryRangeResponse> range(
@@ -133,9 +118,9 @@ final class MetricsApi {
             throws ApiException {
         return MetricsParameters.parseInstant(
                 parameters,
-                config,
-                limits.apply(caller.first()).maxMetricsDuration(),
-                clock.instant());
+                api.config(),
+                api.limits(caller).maxMetricsDuration(),
+                api.clock().instant());
     }
 
     private Reply<QueryInstantResponse> instant(
@@ -199,11 +184,11 @@ final class MetricsApi {
                         caller,
                         QueryContext.Operation.METRICS,
                         question.query(),
-                        config.apiTimeout(),
+                        api.config().apiTimeout(),
                         explanation);
         SeriesTask task =
-                new SeriesTask(question.query(), question.request(frontend.maxAnswerBytes()));
-        return frontend.metrics(query, task, question.maxSeries(), partial);
+                new SeriesTask(question.query(), question.request(api.frontend().maxAnswerBytes()));
+        return api.frontend().metrics(query, task, question.maxSeries(), partial);
     }
 
     /** What of a growing answer has been sent: it grows towards the past. */

@@ -56,14 +56,15 @@ public final class QueryApi implements AutoCloseable {
         QueryTenants tenants = new QueryTenants(config.multiTenantQueriesEnabled());
         this.handler = new ApiHandler(threads, tenants, new UrlDenyList(config.urlDenyList()));
         this.traces = new TraceApi(frontend, config, t -> limits.apply(t).maxBytesPerTrace());
-        this.search = new SearchApi(frontend, config, limits, clock);
-        this.tags = new TagApi(frontend, config, limits, clock);
-        this.metrics = new MetricsApi(frontend, config, limits, clock);
+        ApiContext api = new ApiContext(frontend, config, limits, clock);
+        this.search = new SearchApi(api);
+        this.tags = new TagApi(api);
+        this.metrics = new MetricsApi(api);
         this.explain = new ExplainApi(search, metrics, config);
         this.text = new TextApi(search, tags, traces, config, clock);
         this.differences = new TraceDiffApi(traces);
         this.causes = new CauseApi(traces, frontend.answerBudget(), frontend.maxWholeTraceBytes());
-        this.diagnosis = new DiagnosisApi(frontend, config, limits, clock);
+        this.diagnosis = new DiagnosisApi(api);
         this.mcp =
                 config.mcpServer().enabled()
                         ? Optional.of(

@@ -2,8 +2,6 @@ package io.tempo.querier.api;
 
 import com.linecorp.armeria.common.HttpResponse;
 
-import io.tempo.core.config.QueryFrontendConfig;
-import io.tempo.core.model.TenantId;
 import io.tempo.core.search.DetailsHint;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.SearchMetrics;
@@ -14,34 +12,21 @@ import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.Explanation;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.QueryContext;
-import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.QueryWork;
 import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.job.SearchTask;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 
 /** {@code /api/search}, and its stream. */
 final class SearchApi {
 
-    private final QueryFrontend frontend;
-    private final QueryFrontendConfig config;
-    private final Function<TenantId, QueryLimits> limits;
-    private final Clock clock;
+    private final ApiContext api;
 
-    SearchApi(
-            QueryFrontend frontend,
-            QueryFrontendConfig config,
-            Function<TenantId, QueryLimits> limits,
-            Clock clock) {
-        this.frontend = frontend;
-        this.config = config;
-        this.limits = limits;
-        this.clock = clock;
+    SearchApi(ApiContext api) {
+        this.api = api;
     }
 
     HttpResponse search(ApiCall call) throws Exception {
@@ -107,15 +92,15 @@ final class SearchApi {
     private SearchParameters parse(Parameters parameters, Caller caller) throws ApiException {
         return SearchParameters.parse(
                 parameters,
-                config,
-                limits.apply(caller.first()).maxSearchDuration(),
-                clock.instant());
+                api.config(),
+                api.limits(caller).maxSearchDuration(),
+                api.clock().instant());
     }
 
     private Reply<SearchResponse> reply(
             SearchAnswer answer, SearchParameters search, Caller caller) {
         return new Reply<>(
-                message(answer, search, limits.apply(caller.first())), answer.work().unreadable());
+                message(answer, search, api.limits(caller)), answer.work().unreadable());
     }
 
     private SearchAnswer search(
@@ -125,7 +110,7 @@ final class SearchApi {
             PartialAnswers<SearchResponse> partial,
             Explanation explanation)
             throws InterruptedException {
-        QueryLimits limit = limits.apply(caller.first());
+        QueryLimits limit = api.limits(caller);
         QueryContext query =
                 new QueryContext(
                         caller,
@@ -136,13 +121,13 @@ final class SearchApi {
         PartialAnswers<SearchAnswer> messages =
                 soFar -> partial.changed(() -> message(soFar.get(), search, limit));
         return search.page().isPresent()
-                ? frontend.search(query, task, search.page().get().page(), messages)
-                : frontend.search(query, task, messages);
+                ? api.frontend().search(query, task, search.page().get().page(), messages)
+                : api.frontend().search(query, task, messages);
     }
 
     private Duration timeout() {
-        Duration search = config.search().timeout();
-        return search.isZero() ? config.apiTimeout() : search;
+        Duration search = api.config().search().timeout();
+        return search.isZero() ? api.config().apiTimeout() : search;
     }
 
     private SearchTask task(SearchParameters parameters) {
@@ -161,7 +146,7 @@ final class SearchApi {
                         parameters.window().endNanos(),
                         parameters.limit(),
                         parameters.spansPerSpanSet(),
-                        frontend.maxAnswerBytes()))
+                        api.frontend().maxAnswerBytes()))
                 .since(parameters.cursor().orElse(0));
     }
 

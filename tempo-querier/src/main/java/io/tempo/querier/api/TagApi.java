@@ -4,7 +4,6 @@ import com.linecorp.armeria.common.HttpResponse;
 
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.model.TenantId;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.search.TypedValue;
@@ -22,14 +21,12 @@ import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.Explanation;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.QueryContext;
-import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.QueryFrontend.TagAnswer;
 import io.tempo.querier.frontend.QueryWork;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 
-import java.time.Clock;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
@@ -45,20 +42,10 @@ final class TagApi {
     private static final String INTRINSIC = "intrinsic";
     private static final String NONE = "none";
 
-    private final QueryFrontend frontend;
-    private final QueryFrontendConfig config;
-    private final Function<TenantId, QueryLimits> limits;
-    private final Clock clock;
+    private final ApiContext api;
 
-    TagApi(
-            QueryFrontend frontend,
-            QueryFrontendConfig config,
-            Function<TenantId, QueryLimits> limits,
-            Clock clock) {
-        this.frontend = frontend;
-        this.config = config;
-        this.limits = limits;
-        this.clock = clock;
+    TagApi(ApiContext api) {
+        this.api = api;
     }
 
     // ---- names ----
@@ -151,7 +138,7 @@ final class TagApi {
                         : EnumSet.of(AttributeScope.valueOf(scope.toUpperCase(Locale.ROOT)));
         TimeWindow window = window(parameters, caller);
         var answer =
-                frontend.tagNames(
+                api.frontend().tagNames(
                         query(caller, "tag names " + scope + ' ' + filter.text()),
                         new TagNamesTask(
                                 scopes,
@@ -243,7 +230,7 @@ final class TagApi {
         int limit = valueLimit(parameters);
         TimeWindow window = window(parameters, caller);
         var answer =
-                frontend.tagValues(
+                api.frontend().tagValues(
                         query(caller, "tag values " + field.text() + ' ' + filter.text()),
                         new TagValuesTask(
                                 field,
@@ -264,18 +251,18 @@ final class TagApi {
                 caller,
                 QueryContext.Operation.METADATA,
                 text,
-                config.apiTimeout(),
+                api.config().apiTimeout(),
                 Explanation.NONE);
     }
 
     private TimeWindow window(Parameters parameters, Caller caller) throws ApiException {
-        QueryFrontendConfig.Search search = config.search();
-        var longest = limits.apply(caller.first()).maxSearchDuration();
+        QueryFrontendConfig.Search search = api.config().search();
+        var longest = api.limits(caller).maxSearchDuration();
         return TimeWindow.parse(
                 parameters,
-                clock.instant(),
+                api.clock().instant(),
                 search.queryBackendAfter(),
-                config.queryEndCutoff(),
+                api.config().queryEndCutoff(),
                 longest.isZero() ? search.maxDuration() : longest);
     }
 
@@ -284,9 +271,9 @@ final class TagApi {
         if (text.isEmpty()) {
             return SpanFilter.ALL;
         }
-        SearchParameters.checkSize(text.get(), config);
+        SearchParameters.checkSize(text.get(), api.config());
         try {
-            return SpanFilter.of(text.get(), limits.apply(caller.first()).maxConditionGroups());
+            return SpanFilter.of(text.get(), api.limits(caller).maxConditionGroups());
         } catch (TagQuery.TooManyGroupsException e) {
             throw ApiException.badRequest(e.getMessage());
         }
@@ -322,7 +309,7 @@ final class TagApi {
     }
 
     private long maxBytes(Caller caller) {
-        return limits.apply(caller.first()).maxBytesPerTagValues();
+        return api.limits(caller).maxBytesPerTagValues();
     }
 
     private static MetadataMetrics metrics(QueryWork work) {
