@@ -38,7 +38,7 @@ public final class DistributorThroughput {
 
     private static final long WARM_UP_SPANS = 1_000_000;
     private static final IngestionLimits NO_LIMITS =
-            new IngestionLimits(Long.MAX_VALUE, Long.MAX_VALUE, false, 0);
+            new IngestionLimits(Long.MAX_VALUE, Long.MAX_VALUE, false, 0, 1);
 
     private DistributorThroughput() {}
 

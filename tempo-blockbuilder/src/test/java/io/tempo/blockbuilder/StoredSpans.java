@@ -65,7 +65,7 @@ final class StoredSpans {
             throws IOException, DamagedRecordException {
         Map<BlockKey, List<ResourceSpans>> blocks = new HashMap<>();
         for (int p = 0; p < log.written.size(); p++) {
-            SectionCutter cutter = new SectionCutter(size, p);
+            SectionCutter cutter = new SectionCutter(size, p, Long.MIN_VALUE);
             for (SpanLogKit.Written record : log.written.get(p)) {
                 cutter.next(record.offset(), record.timestamp(), record.value().length);
                 if (!SpanLogTick.isTick(record.value())) {

@@ -12,12 +12,6 @@ package io.tempo.distributor;
 public record IngestionLimits(
         long rateBytes, long burstBytes, boolean retryInfo, int maxAttributeBytes, int sharedBy) {
 
-    /** Limits that each distributor applies in full. */
-    public IngestionLimits(
-            long rateBytes, long burstBytes, boolean retryInfo, int maxAttributeBytes) {
-        this(rateBytes, burstBytes, retryInfo, maxAttributeBytes, 1);
-    }
-
     /** The bytes a second that this distributor allows. */
     long ownRateBytes() {
         return Math.ceilDiv(rateBytes, sharedBy);

@@ -75,7 +75,7 @@ class DistributorTest {
     private Distributor distributor(String options) {
         return new Distributor(
                 sink,
-                tenant -> new IngestionLimits(1 << 30, 1 << 30, true, 100),
+                tenant -> new IngestionLimits(1 << 30, 1 << 30, true, 100, 1),
                 ConfigLoader.fromYaml("distributor: " + options).distributor(),
                 registry);
     }

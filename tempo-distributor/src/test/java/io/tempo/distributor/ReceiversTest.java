@@ -110,7 +110,7 @@ class ReceiversTest {
 
     @BeforeEach
     void reset() {
-        limits = new IngestionLimits(30_000_000, 30_000_000, true, 0);
+        limits = new IngestionLimits(30_000_000, 30_000_000, true, 0, 1);
         sink.reset();
     }
 
@@ -343,7 +343,7 @@ class ReceiversTest {
     @Test
     void overTheRateAsksForAnotherTryLater() throws Exception {
         byte[] body = Requests.of(10).toByteArray();
-        limits = new IngestionLimits(1, body.length + 10, true, 0);
+        limits = new IngestionLimits(1, body.length + 10, true, 0, 1);
         assertThat(post(PROTOBUF, body).statusCode()).isEqualTo(200);
         var response = post(PROTOBUF, body);
         assertThat(response.statusCode()).isEqualTo(429);
@@ -359,7 +359,7 @@ class ReceiversTest {
     @Test
     void whatCanNeverPassAsksForNoOtherTry() throws Exception {
         byte[] body = Requests.of(10).toByteArray();
-        limits = new IngestionLimits(1_000_000, 1, true, 0);
+        limits = new IngestionLimits(1_000_000, 1, true, 0, 1);
         var response = post(PROTOBUF, body);
         assertThat(response.statusCode()).isEqualTo(413);
         assertThat(response.headers().firstValue("retry-after")).isEmpty();
@@ -483,7 +483,7 @@ class ReceiversTest {
 
     @Test
     void theSdkGrpcExporterSeesARefusal() {
-        limits = new IngestionLimits(1, 1, false, 0);
+        limits = new IngestionLimits(1, 1, false, 0, 1);
         OtlpGrpcSpanExporter exporter = grpcExporter().setRetryPolicy(null).build();
         try (SdkTracerProvider provider =
                 SdkTracerProvider.builder()

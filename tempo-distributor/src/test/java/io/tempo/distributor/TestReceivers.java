@@ -18,7 +18,7 @@ final class TestReceivers implements AutoCloseable {
     final SimpleMeterRegistry registry = new SimpleMeterRegistry();
     final MemoryBudget budget = new MemoryBudget(32 << 20);
     final Distributor distributor;
-    volatile IngestionLimits limits = new IngestionLimits(1 << 30, 1 << 30, true, 2048);
+    volatile IngestionLimits limits = new IngestionLimits(1 << 30, 1 << 30, true, 2048, 1);
 
     private final Receivers receivers;
 

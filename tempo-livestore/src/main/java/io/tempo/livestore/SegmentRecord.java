@@ -16,8 +16,6 @@ sealed interface SegmentRecord {
     byte PUSHED = 1;
     byte CARRIED = 2;
 
-    byte[] details();
-
     /**
      * A request.
      *
@@ -25,21 +23,13 @@ sealed interface SegmentRecord {
      * @param refusedSpans ordinals among the spans of the request that were left out, ascending
      */
     record Pushed(long arrivalMillis, int maxAttributeBytes, int[] refusedSpans)
-            implements SegmentRecord {
-
-        @Override
-        public byte[] details() {
-            return pushedDetails(
-                    arrivalMillis, maxAttributeBytes, refusedSpans, refusedSpans.length);
-        }
-    }
+            implements SegmentRecord {}
 
     /** Traces that were taken over from another segment. */
     record Carried(UUID from, long firstArrivalMillis, long lastArrivalMillis)
             implements SegmentRecord {
 
-        @Override
-        public byte[] details() {
+        byte[] details() {
             return ByteBuffer.allocate(32)
                     .putLong(from.getMostSignificantBits())
                     .putLong(from.getLeastSignificantBits())

@@ -50,7 +50,7 @@ class KafkaLiveStoreTest {
         try (KafkaKit kit = kit("sections", 1)) {
             Instant start = kit.now().truncatedTo(ChronoUnit.SECONDS).minusSeconds(30);
             SectionCutter cutter =
-                    new SectionCutter(new SectionSize(Duration.ofSeconds(1), 1 << 20), 0);
+                    new SectionCutter(new SectionSize(Duration.ofSeconds(1), 1 << 20), 0, Long.MIN_VALUE);
             Map<Section, Set<SpanKey>> sections = new LinkedHashMap<>();
             Set<SpanKey> before = new HashSet<>();
             for (int i = 0; i < 60; i++) {

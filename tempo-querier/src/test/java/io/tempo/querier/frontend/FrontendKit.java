@@ -329,7 +329,7 @@ public final class FrontendKit {
     public String seriesText(String query) throws InterruptedException {
         StringBuilder text = new StringBuilder();
         var answer = frontend.metrics(query(), series(query), 0, PartialAnswers.unwanted());
-        answer.series().forEach(s -> text.append(s.toTimeSeries(answer.axis())));
+        answer.series().forEach(s -> text.append(s.toTimeSeries(answer.axis(), 0, answer.axis().intervals())));
         return text.toString();
     }
 

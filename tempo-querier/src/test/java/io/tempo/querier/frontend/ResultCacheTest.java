@@ -104,7 +104,7 @@ final class ResultCacheTest {
                 .metrics(FrontendKit.query(), task, 0, PartialAnswers.unwanted())
                 .series()
                 .stream()
-                .map(series -> series.toTimeSeries(axis))
+                .map(series -> series.toTimeSeries(axis, 0, axis.intervals()))
                 .toList()
                 .toString();
     }

@@ -148,7 +148,7 @@ class KafkaReceiverTest {
         long bytes = Requests.of(1).getSerializedSize();
         try (Admin admin = broker.admin();
                 TestReceivers receivers = startWith(admin, topic)) {
-            receivers.limits = new IngestionLimits(0, 3 * bytes, true, 2048);
+            receivers.limits = new IngestionLimits(0, 3 * bytes, true, 2048, 1);
             send(Collections.nCopies(10, record(topic, 0, "bank", 1)));
             Eventually.until(
                     "the burst is committed",
@@ -159,7 +159,7 @@ class KafkaReceiverTest {
                     () -> committed(admin, topic).getOrDefault("limited-1", 0L) == 1);
             assertThat(spansByTenant(receivers)).isEqualTo(Map.of("bank", 3, "shop", 1));
 
-            receivers.limits = new IngestionLimits(1 << 20, 3 * bytes, true, 2048);
+            receivers.limits = new IngestionLimits(1 << 20, 3 * bytes, true, 2048, 1);
             Eventually.until(
                     "the rest is committed", () -> committed(admin, topic).get("limited-0") == 10);
             assertThat(spansByTenant(receivers)).isEqualTo(Map.of("bank", 10, "shop", 1));

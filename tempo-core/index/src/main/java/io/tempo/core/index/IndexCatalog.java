@@ -15,7 +15,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * The index files of a tenant, so that a query learns with one read which there are. It holds
@@ -72,11 +71,6 @@ public final class IndexCatalog implements Weighed {
     /** The file to ask about a block: a day file if one has it, else its own index. */
     public Optional<IndexEntry> fileOf(UUID block) {
         return Optional.ofNullable(dayFiles.getOrDefault(block, blockIndexes.get(block)));
-    }
-
-    /** The same with one more file, in place of any with its key. */
-    public IndexCatalog with(IndexEntry entry) {
-        return of(Stream.concat(entries.stream(), Stream.of(entry)).toList());
     }
 
     /** The same without some files. */

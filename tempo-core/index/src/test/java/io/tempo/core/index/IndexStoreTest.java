@@ -98,7 +98,7 @@ final class IndexStoreTest {
 
     @Test
     void aDamagedCatalogIsEmpty() throws IOException {
-        indexes.publish(TENANT, IndexCatalog.EMPTY.with(index(block(1, 10))));
+        indexes.publish(TENANT, IndexCatalog.of(List.of(index(block(1, 10)))));
         byte[] bytes = objects.get("@index/shop/catalog");
         bytes[bytes.length / 2] ^= 1;
         objects.put("@index/shop/catalog", bytes);

@@ -44,7 +44,6 @@ final class AttributeDecoder {
 
     private byte[] bytes;
     private int pos;
-    private boolean truncated;
     private int key;
     private byte type;
     private long value;
@@ -87,11 +86,6 @@ final class AttributeDecoder {
         return textLength;
     }
 
-    /** Whether the key or the value that was decoded last was cut. */
-    boolean truncated() {
-        return truncated;
-    }
-
     /**
      * Decodes the KeyValue between two offsets; gives the value's type. A string is not looked up
      * yet.
@@ -100,7 +94,6 @@ final class AttributeDecoder {
      *     not worth remembering
      */
     byte decode(int from, int end, int position) {
-        truncated = false;
         type = keyAndValue(from, end, position);
         return type;
     }
@@ -147,7 +140,6 @@ final class AttributeDecoder {
         }
         int last = lastOffset[position];
         if (lastLength[position] == length && ByteRanges.equal(bytes, from, bytes, last, length)) {
-            truncated = length > maxBytes;
             return lastKey[position];
         }
         int id = internKey(from, length);
@@ -309,7 +301,6 @@ final class AttributeDecoder {
 
     /** How much to keep of a text that is too long: up to the character that does not fit. */
     private int cut(int from, int length) {
-        truncated = true;
         return AttributeTruncation.kept(bytes, from, length, maxBytes);
     }
 

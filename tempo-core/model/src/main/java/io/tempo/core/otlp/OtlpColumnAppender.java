@@ -1,7 +1,6 @@
 package io.tempo.core.otlp;
 
 import io.tempo.core.columns.SpanColumnsBuilder;
-import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.BigEndian;
 import io.tempo.core.model.LittleEndian;
 
@@ -20,12 +19,9 @@ import java.util.Arrays;
  */
 public final class OtlpColumnAppender {
 
-    private static final AttributeScope[] SCOPES = AttributeScope.values();
-
     private final SpanColumnsBuilder out;
     private final AttributeDecoder attributes;
     private final PendingAttributes pending;
-    private final long[] truncated = new long[SCOPES.length];
 
     private SpanBatch batch;
     private byte[] bytes;
@@ -95,14 +91,6 @@ public final class OtlpColumnAppender {
         attributes.begin(null);
     }
 
-    /**
-     * How many attributes of a scope were cut so far. A resource or scope that is shared by many
-     * spans counts when it is decoded.
-     */
-    public long truncatedAttributes(AttributeScope scope) {
-        return truncated[scope.ordinal()];
-    }
-
     private static int[] unknown(int[] ordinals, int count) {
         int[] result =
                 count <= ordinals.length ? ordinals : new int[Math.max(count, 2 * ordinals.length)];
@@ -132,7 +120,7 @@ public final class OtlpColumnAppender {
         while (cursor.next()) {
             switch (cursor.field()) {
                 case 1 -> {
-                    byte type = attribute(cursor.start(), cursor.end(), AttributeScope.RESOURCE);
+                    byte type = attributes.decode(cursor.start(), cursor.end(), -1);
                     out.resourceAttribute(attributes.key(), type, attributes.value());
                 }
                 case 2 -> out.resourceDroppedAttributes((int) cursor.number());
@@ -165,8 +153,7 @@ public final class OtlpColumnAppender {
                 case 1 -> out.scopeName(text(cursor));
                 case 2 -> out.scopeVersion(text(cursor));
                 case 3 -> {
-                    byte type =
-                            attribute(cursor.start(), cursor.end(), AttributeScope.INSTRUMENTATION);
+                    byte type = attributes.decode(cursor.start(), cursor.end(), -1);
                     out.scopeAttribute(attributes.key(), type, attributes.value());
                 }
                 case 4 -> out.scopeDroppedAttributes((int) cursor.number());
@@ -193,9 +180,6 @@ public final class OtlpColumnAppender {
                         case 5 -> out.spanName(out.string(bytes, from, length));
                         case 9 -> {
                             attributes.decode(from, from + length, pending.count());
-                            if (attributes.truncated()) {
-                                truncated[AttributeScope.SPAN.ordinal()]++;
-                            }
                             pending.add(attributes);
                         }
                         case 11 -> {
@@ -249,7 +233,7 @@ public final class OtlpColumnAppender {
                 case 1 -> out.eventTime(cursor.fixed64());
                 case 2 -> out.eventName(text(cursor));
                 case 3 -> {
-                    byte type = attribute(cursor.start(), cursor.end(), AttributeScope.EVENT);
+                    byte type = attributes.decode(cursor.start(), cursor.end(), -1);
                     out.eventAttribute(attributes.key(), type, attributes.value());
                 }
                 case 4 -> out.eventDroppedAttributes((int) cursor.number());
@@ -268,7 +252,7 @@ public final class OtlpColumnAppender {
                 case 2 -> out.linkSpanId(text(cursor));
                 case 3 -> out.linkTraceState(text(cursor));
                 case 4 -> {
-                    byte type = attribute(cursor.start(), cursor.end(), AttributeScope.LINK);
+                    byte type = attributes.decode(cursor.start(), cursor.end(), -1);
                     out.linkAttribute(attributes.key(), type, attributes.value());
                 }
                 case 5 -> out.linkDroppedAttributes((int) cursor.number());
@@ -290,14 +274,6 @@ public final class OtlpColumnAppender {
             }
         }
         out.spanStatus(code, message);
-    }
-
-    private byte attribute(int from, int end, AttributeScope scope) {
-        byte type = attributes.decode(from, end, -1);
-        if (attributes.truncated()) {
-            truncated[scope.ordinal()]++;
-        }
-        return type;
     }
 
     private int text(WireCursor cursor) {

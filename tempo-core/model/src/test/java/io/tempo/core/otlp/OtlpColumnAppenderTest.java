@@ -11,7 +11,6 @@ import io.tempo.core.columns.AttributeColumns;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.columns.TraceLayout;
-import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.testing.EncodedTraces;
 import io.tempo.core.testing.Traces;
@@ -92,19 +91,19 @@ class OtlpColumnAppenderTest {
         int element = (int) columns.elements[0];
         assertThat(columns.strings.text(element)).isEqualTo("not cut in lists");
         assertThat(text(columns, columns.eventAttributes, 0)).isEqualTo("12345678");
-        assertThat(appender.truncatedAttributes(AttributeScope.SPAN)).isEqualTo(4);
-        assertThat(appender.truncatedAttributes(AttributeScope.EVENT)).isEqualTo(1);
-        assertThat(appender.truncatedAttributes(AttributeScope.LINK)).isEqualTo(1);
-        assertThat(appender.truncatedAttributes(AttributeScope.RESOURCE)).isZero();
+        assertThat(text(columns, columns.linkAttributes, 0)).isEqualTo("12345678");
     }
 
     @Test
-    void countsALongKeyEachTimeItComes() throws Exception {
+    void cutsALongKeyEachTimeItComes() throws Exception {
         SpanColumnsBuilder builder = new SpanColumnsBuilder();
         OtlpColumnAppender appender = new OtlpColumnAppender(builder, 3);
         Span span = span(Traces.attribute("long", 1));
         appender.appendAll(OtlpScanner.scan(request(span, span, span)));
-        assertThat(appender.truncatedAttributes(AttributeScope.SPAN)).isEqualTo(3);
+        SpanColumns columns = builder.columns();
+        for (int i = 0; i < 3; i++) {
+            assertThat(columns.strings.text(columns.spanAttributes.key()[i])).isEqualTo("lon");
+        }
     }
 
     @Test

@@ -125,7 +125,7 @@ class S3BlocksTest {
                         columns,
                         BlockSpec.of(id, TENANT.value(), BlockVersion.VPARQUET5),
                         name -> Files.newOutputStream(local.resolve(name)));
-        store.copyFrom(local, TENANT, id);
+        store.copyFrom(local, TENANT, id, () -> {});
         written.put(id, columns);
         return meta;
     }

@@ -195,9 +195,9 @@ public final class IndexFile implements Weighed {
     }
 
     /** A page as it is in the file; its checksum is right. */
-    record StoredPage(ByteBuffer bytes, int rawLength) {}
+    private record StoredPage(ByteBuffer bytes, int rawLength) {}
 
-    List<StoredPage> stored(String part, int from, int to) throws IOException {
+    private List<StoredPage> stored(String part, int from, int to) throws IOException {
         if (from >= to) {
             return List.of();
         }

@@ -63,16 +63,6 @@ public final class IndexWriter {
         return number;
     }
 
-    /** Adds the pages of another file from one to before another as they are stored; one read. */
-    public void copy(String part, IndexFile file, String fromPart, int fromPage, int toPage)
-            throws IOException {
-        for (IndexFile.StoredPage page : file.stored(fromPart, fromPage, toPage)) {
-            byte[] stored = new byte[page.bytes().limit()];
-            page.bytes().get(stored);
-            add(part, write(stored, page.rawLength()));
-        }
-    }
-
     /** Writes the head and flushes; returns the size of the file. */
     public long finish(List<Member> members) throws IOException {
         for (HeldPage page : held) {

@@ -36,11 +36,6 @@ public final class SectionCutter {
     private long cycle;
     private long bytes;
 
-    /** Begins a section with the next record, in the cycle that its timestamp is in. */
-    public SectionCutter(SectionSize size, int partition) {
-        this(size, partition, Long.MIN_VALUE);
-    }
-
     /**
      * Begins a section with the next record.
      *

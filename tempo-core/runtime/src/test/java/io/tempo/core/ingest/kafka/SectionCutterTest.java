@@ -16,7 +16,7 @@ class SectionCutterTest {
 
     private static final long TIME = 1_767_225_600_123L;
 
-    private final SectionCutter cutter = new SectionCutter(SIZE, 3);
+    private final SectionCutter cutter = new SectionCutter(SIZE, 3, Long.MIN_VALUE);
 
     @Test
     void theFirstRecordOfALaterCycleBeginsASection() {

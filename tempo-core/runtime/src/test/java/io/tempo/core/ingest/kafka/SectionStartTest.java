@@ -145,7 +145,7 @@ class SectionStartTest {
             int forMillis) {
         List<ConsumerRecord<byte[], byte[]>> all = read(consumer, partition, 0);
         Map<Long, Section> expected = new HashMap<>();
-        SectionCutter whole = new SectionCutter(size, partition.partition());
+        SectionCutter whole = new SectionCutter(size, partition.partition(), Long.MIN_VALUE);
         for (ConsumerRecord<byte[], byte[]> record : all) {
             whole.next(record.offset(), record.timestamp(), record.value().length);
             expected.put(record.offset(), whole.section());
@@ -154,7 +154,7 @@ class SectionStartTest {
             long time = fromMillis + random.nextInt(forMillis);
             SectionStart start = SectionStart.before(times(consumer), partition, size, time);
             Map<Long, Section> found = new HashMap<>();
-            SectionCutter cutter = new SectionCutter(size, partition.partition());
+            SectionCutter cutter = new SectionCutter(size, partition.partition(), Long.MIN_VALUE);
             boolean sure = start.aligned();
             boolean first = true;
             for (ConsumerRecord<byte[], byte[]> record :
@@ -188,7 +188,7 @@ class SectionStartTest {
     private static void checkCycle(
             Consumer<byte[], byte[]> consumer, TopicPartition partition, SectionSize size) {
         List<ConsumerRecord<byte[], byte[]>> all = read(consumer, partition, 0);
-        SectionCutter whole = new SectionCutter(size, partition.partition());
+        SectionCutter whole = new SectionCutter(size, partition.partition(), Long.MIN_VALUE);
         List<Section> expected = new ArrayList<>();
         for (ConsumerRecord<byte[], byte[]> record : all) {
             whole.next(record.offset(), record.timestamp(), record.value().length);

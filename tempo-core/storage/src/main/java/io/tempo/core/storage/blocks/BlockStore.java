@@ -400,24 +400,19 @@ public final class BlockStore implements AutoCloseable {
         }
     }
 
-    /**
-     * Copies a finished block from a local folder: everything first, the meta last. Running it
-     * again after a failure is fine.
-     *
-     * @param folder has {@code data.parquet}, {@code meta.json} and so on; its files do not change
-     *     any more
-     */
-    public void copyFrom(Path folder, TenantId tenant, UUID block) throws IOException {
-        copyFrom(folder, tenant, block, () -> {});
-    }
-
     /** A step between the copy of a block's files and that of its meta. */
     @FunctionalInterface
     public interface BeforePublishing {
         void run() throws IOException;
     }
 
-    /** As {@link #copyFrom(Path, TenantId, UUID)}; the block is not published if the step fails. */
+    /**
+     * Copies a finished block from a local folder: everything first, the meta last. Running it
+     * again after a failure is fine. The block is not published if the step fails.
+     *
+     * @param folder has {@code data.parquet}, {@code meta.json} and so on; its files do not change
+     *     any more
+     */
     public void copyFrom(Path folder, TenantId tenant, UUID block, BeforePublishing step)
             throws IOException {
         List<String> names = new ArrayList<>();

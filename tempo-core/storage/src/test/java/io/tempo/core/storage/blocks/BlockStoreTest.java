@@ -75,7 +75,7 @@ class BlockStoreTest {
 
     @Test
     void aCopiedBlockHasAllItsObjectsAndItsMetaComesLast() throws IOException {
-        store.copyFrom(folder, TENANT, meta.blockId());
+        store.copyFrom(folder, TENANT, meta.blockId(), () -> {});
         String prefix = "put t/" + meta.blockId() + "/";
         assertThat(operations.getFirst()).isEqualTo(prefix + "data.parquet");
         assertThat(operations.getLast()).isEqualTo(prefix + "meta.json");
@@ -92,7 +92,7 @@ class BlockStoreTest {
 
     @Test
     void readersAndBloomFiltersAreKept() throws IOException {
-        store.copyFrom(folder, TENANT, meta.blockId());
+        store.copyFrom(folder, TENANT, meta.blockId(), () -> {});
         operations.clear();
         BlockReader reader = store.open(meta);
         assertThat(store.open(meta)).isSameAs(reader);
@@ -106,7 +106,7 @@ class BlockStoreTest {
 
     @Test
     void theBloomFilterAnswersWithoutTheFile() throws IOException {
-        store.copyFrom(folder, TENANT, meta.blockId());
+        store.copyFrom(folder, TENANT, meta.blockId(), () -> {});
         operations.clear();
         assertThat(store.mayContain(meta, columns.traceId(0))).isTrue();
         assertThat(store.mayContain(meta, new TraceId(1, 2))).isFalse();
@@ -203,7 +203,7 @@ class BlockStoreTest {
     void cachesAreMeasured() throws IOException {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         store.bindMetrics(registry);
-        store.copyFrom(folder, TENANT, meta.blockId());
+        store.copyFrom(folder, TENANT, meta.blockId(), () -> {});
         for (int i = 0; i < 3; i++) {
             store.mayContain(meta, columns.traceId(0));
             store.open(meta).findTrace(columns.traceId(0));
@@ -230,7 +230,7 @@ class BlockStoreTest {
 
     @Test
     void aBlockIsMarkedAndDeleted() throws IOException {
-        store.copyFrom(folder, TENANT, meta.blockId());
+        store.copyFrom(folder, TENANT, meta.blockId(), () -> {});
         store.markCompacted(TENANT, meta.blockId());
         BlockStore.BlockIds ids = store.list(TENANT);
         assertThat(ids.live()).isEmpty();

@@ -339,11 +339,6 @@ final class ComparedSeries extends UnitSeries {
     }
 
     @Override
-    int size() {
-        return size;
-    }
-
-    @Override
     List<PointSeries> finish() {
         List<PointSeries> series = new ArrayList<>();
         Map<String, Occurrences> sorted = new TreeMap<>();

@@ -88,7 +88,7 @@ final class GroupedSeries extends UnitSeries {
     /** As {@link #group}; reserves the memory of a new key. */
     int groupOf(SeriesKey key) {
         if (!groups.containsKey(key)) {
-            memory.reserve(key.memoryBytes(), size());
+            memory.reserve(key.memoryBytes(), accumulator.size());
         }
         return group(key);
     }
@@ -99,11 +99,6 @@ final class GroupedSeries extends UnitSeries {
 
     Accumulator accumulator() {
         return accumulator;
-    }
-
-    @Override
-    int size() {
-        return accumulator.size();
     }
 
     @Override

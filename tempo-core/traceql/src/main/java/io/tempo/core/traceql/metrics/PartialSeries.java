@@ -75,15 +75,6 @@ public final class PartialSeries {
         return units.stream().flatMap(unit -> unit.warnings().stream()).distinct().toList();
     }
 
-    /** How many groups there are; a histogram counts one for each of its buckets. */
-    public int seriesCount() {
-        int count = 0;
-        for (UnitSeries unit : units) {
-            count += unit.size();
-        }
-        return count;
-    }
-
     /**
      * Encoded, for {@link #fromBytes} in another process, in the {@link SeriesEncoding} of the
      * request.

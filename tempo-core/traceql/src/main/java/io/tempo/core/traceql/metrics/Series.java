@@ -28,11 +28,6 @@ public record Series(List<KeyValue> labels, double[] values, List<Exemplar> exem
         return count;
     }
 
-    /** The series as message of a range query. */
-    public TimeSeries toTimeSeries(TimeAxis axis) {
-        return toTimeSeries(axis, 0, axis.intervals());
-    }
-
     /**
      * The part of the series that some intervals hold, as message of a range query. An exemplar
      * without a value of its own shows its interval's.

@@ -19,9 +19,6 @@ abstract sealed class UnitSeries permits GroupedSeries, ComparedSeries {
     /** Adds what other tables contribute to the same unit. */
     abstract void add(UnitSeries other);
 
-    /** How many series there are so far. */
-    abstract int size();
-
     /** The series, when all is added up. Changes nothing. */
     abstract List<PointSeries> finish();
 

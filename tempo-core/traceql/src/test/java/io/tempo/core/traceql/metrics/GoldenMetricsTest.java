@@ -109,7 +109,7 @@ class GoldenMetricsTest {
         MetricsPlan plan = Metrics.range(query, axis);
         QueryRangeResponse.Builder response = QueryRangeResponse.newBuilder();
         for (Series series : Metrics.answer(plan, tables)) {
-            response.addSeries(series.toTimeSeries(axis));
+            response.addSeries(series.toTimeSeries(axis, 0, axis.intervals()));
         }
         return Golden.parse(JsonFormat.printer().print(response));
     }

@@ -89,7 +89,7 @@ class MetricsProperties {
 
     private static PartialSeries sent(MetricsPlan plan, PartialSeries part) {
         PartialSeries received = PartialSeries.fromBytes(plan, part.toBytes());
-        assertThat(received.seriesCount()).isEqualTo(part.seriesCount());
+        assertThat(plan.finish(received)).hasSameSizeAs(plan.finish(part));
         return received;
     }
 

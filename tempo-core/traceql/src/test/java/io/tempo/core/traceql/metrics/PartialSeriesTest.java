@@ -157,7 +157,7 @@ class PartialSeriesTest {
         SpanTable table = new SpanTable(GoldenSpans.columns());
         MetricsPlan plan = Metrics.range("{ } | rate() by (name)", AXIS);
         SearchStats stats = new SearchStats();
-        assertThat(plan.evaluate(table, stats, () -> false).seriesCount()).isZero();
+        assertThat(plan.finish(plan.evaluate(table, stats, () -> false))).isEmpty();
         assertThat(stats.inspectedTraces()).isEqualTo(table.traceCount());
     }
 
