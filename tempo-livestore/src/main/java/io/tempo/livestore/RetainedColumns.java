@@ -42,7 +42,9 @@ final class RetainedColumns {
         entries.removeIf(entry -> entry.views().isEmpty());
     }
 
-    /** Expires snapshots, oldest first: a query scans recent data first, and may be done with it. */
+    /**
+     * Expires snapshots, oldest first: a query scans recent data first, and may be done with it.
+     */
     synchronized void shrinkTo(long maxBytes) {
         while (bytes > maxBytes && !entries.isEmpty()) {
             Entry oldest = entries.remove();

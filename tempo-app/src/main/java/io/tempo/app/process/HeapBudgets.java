@@ -82,7 +82,8 @@ final class HeapBudgets implements AutoCloseable {
                         tableBytes,
                         () -> Math.max(liveBytes.getAsLong(), tableBytes - freeBytes()));
         this.resizing =
-                new PeriodicTask("cache-sizes", "resizing the caches failed", metrics, this::rebalance);
+                new PeriodicTask(
+                        "cache-sizes", "resizing the caches failed", metrics, this::rebalance);
     }
 
     /** The limit of a use. */

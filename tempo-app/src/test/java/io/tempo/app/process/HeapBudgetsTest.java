@@ -10,6 +10,7 @@ import io.tempo.core.server.MemoryBudget;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import java.util.EnumMap;
 import java.util.List;
@@ -75,6 +76,14 @@ class HeapBudgetsTest {
             bytes += cacheLimits.values().stream().mapToLong(Long::longValue).sum();
         }
         assertThat(100 * bytes / HEAP).isEqualTo(percent).isLessThan(90);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ALL", "BACKEND_WORKER"})
+    void anIdleProcessHasRoomForAnIndexJob(Target target) {
+        HeapBudgets heap = withCaches(target, true);
+        long wanted = 2 * heap.bytes(MemoryShare.INDEXING);
+        assertThat(heap.reserveForJob(wanted)).isEqualTo(wanted);
     }
 
     @Test

@@ -7,7 +7,6 @@ import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.recent.LivePart;
-import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.querier.Querier;
 
@@ -75,32 +74,7 @@ final class ExpiredSpansTest {
 
     private RecentView view(boolean expired) {
         LivePart part = new Part(FrontendKit.id(0), 0, Long.MAX_VALUE, expired);
-        return new RecentView() {
-            @Override
-            public long moment() {
-                return 1;
-            }
-
-            @Override
-            public Arrivals since(long moment) {
-                return new Arrivals(parts(), _ -> true);
-            }
-
-            @Override
-            public Set<UUID> blockIds() {
-                return Set.of(part.blockId());
-            }
-
-            @Override
-            public List<RecentPart> parts() {
-                return List.of(part);
-            }
-
-            @Override
-            public void close() {
-                closed.incrementAndGet();
-            }
-        };
+        return new FixedView(Set.of(part.blockId()), List.of(part), closed::incrementAndGet);
     }
 
     private record Part(UUID blockId, long startNanos, long endNanos, boolean isExpired)

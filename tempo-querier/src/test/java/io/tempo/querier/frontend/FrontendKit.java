@@ -19,7 +19,6 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.RecentData;
-import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.search.TypedValue;
 import io.tempo.core.server.MemoryBudget;
@@ -452,30 +451,7 @@ public final class FrontendKit {
     static final class NothingRecent implements RecentData {
         @Override
         public RecentView open(TenantId tenant) {
-            return new RecentView() {
-                @Override
-                public long moment() {
-                    return 1;
-                }
-
-                @Override
-                public Arrivals since(long moment) {
-                    return new Arrivals(parts(), id -> true);
-                }
-
-                @Override
-                public Set<UUID> blockIds() {
-                    return Set.of();
-                }
-
-                @Override
-                public List<RecentPart> parts() {
-                    return List.of();
-                }
-
-                @Override
-                public void close() {}
-            };
+            return new FixedView(Set.of(), List.of(), () -> {});
         }
     }
 }

@@ -302,7 +302,12 @@ final class IndexProperties {
                             frontend.metrics(FrontendKit.query(), task, 0, unwanted());
                     return new Outcome(
                             answer.series().stream()
-                                    .map(series -> series.toTimeSeries(answer.axis(), 0, answer.axis().intervals()))
+                                    .map(
+                                            series ->
+                                                    series.toTimeSeries(
+                                                            answer.axis(),
+                                                            0,
+                                                            answer.axis().intervals()))
                                     .toList(),
                             answer.work());
                 });

@@ -10,7 +10,6 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.RecentData;
-import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
@@ -177,32 +176,7 @@ class SourcesTest {
         @Override
         public RecentView open(TenantId tenant) {
             Set<UUID> ids = opened++ == 0 ? Set.of(segment) : Set.of();
-            return new RecentView() {
-                @Override
-                public long moment() {
-                    return 1;
-                }
-
-                @Override
-                public Arrivals since(long moment) {
-                    return new Arrivals(parts(), id -> true);
-                }
-
-                @Override
-                public Set<UUID> blockIds() {
-                    return ids;
-                }
-
-                @Override
-                public List<RecentPart> parts() {
-                    return List.of();
-                }
-
-                @Override
-                public void close() {
-                    closed++;
-                }
-            };
+            return new FixedView(ids, List.of(), () -> closed++);
         }
     }
 

@@ -31,7 +31,8 @@ public final class SeededHash {
         int p = offset;
         int end = offset + length;
         for (; end - p > 16; p += 16) {
-            h = fold(LittleEndian.getLong(bytes, p) ^ SECRET_1, LittleEndian.getLong(bytes, p + 8) ^ h);
+            long first = LittleEndian.getLong(bytes, p);
+            h = fold(first ^ SECRET_1, LittleEndian.getLong(bytes, p + 8) ^ h);
         }
         int rest = end - p;
         long a = 0;

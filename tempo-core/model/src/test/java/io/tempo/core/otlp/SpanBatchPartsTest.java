@@ -22,7 +22,8 @@ class SpanBatchPartsTest {
             int[] parts = random.ints(batch.spanCount(), 0, PARTS).toArray();
             for (int p = 0; p < PARTS; p++) {
                 int number = p;
-                int[] chosen = IntStream.range(0, parts.length).filter(s -> parts[s] == number).toArray();
+                int[] chosen =
+                        IntStream.range(0, parts.length).filter(s -> parts[s] == number).toArray();
                 SpanBatch part = OtlpScanner.scan(batch.encode(chosen));
                 assertThat(spans(part, IntStream.range(0, part.spanCount())))
                         .as("seed %d", seed)

@@ -160,7 +160,8 @@ public final class TraceRouter implements SpanSink {
                 return ByteBuffer.wrap(batch.body(), batch.requestOffset(), batch.wireBytes());
             }
             IntStream all = IntStream.range(0, batch.spanCount());
-            return ByteBuffer.wrap(batch.encode(all.filter(s -> partOfSpan[s] == part.number).toArray()));
+            return ByteBuffer.wrap(
+                    batch.encode(all.filter(s -> partOfSpan[s] == part.number).toArray()));
         }
 
         private PushOutcome storeHere(ByteBuffer spans) {

@@ -70,8 +70,8 @@ public final class BlockMerger {
      * @param filter selects the traces to drop; null keeps all
      * @param output where the block goes
      * @param memory is asked for heap bytes before each row group, and returns those that it
-     *     grants; with less, the row group gets smaller. A single trace that needs more exceeds the limit: see {@link
-     *     OversizedTrace#find}
+     *     grants; with less, the row group gets smaller. A single trace that needs more exceeds the
+     *     limit: see {@link OversizedTrace#find}
      */
     public BlockMerger(BlockSpec spec, DropFilter filter, Output output, LongUnaryOperator memory) {
         this.spec = requireNonNull(spec, "spec");
@@ -165,7 +165,8 @@ public final class BlockMerger {
         List<RowSource> sources = new ArrayList<>();
         long readAhead = Math.min(MAX_READ_AHEAD_BYTES, memoryBytes / 4 / plan.ranges.size());
         // The rest of the grant is left to others.
-        memory.applyAsLong(Math.min(memoryBytes, plan.memoryBytes + readAhead * plan.ranges.size()));
+        long needed = plan.memoryBytes + readAhead * plan.ranges.size();
+        var _ = memory.applyAsLong(Math.min(memoryBytes, needed));
         for (MergePlan.Range range : plan.ranges) {
             sources.add(range.input.rows(range.rowGroup, range.fromRow, range.toRow, readAhead));
         }

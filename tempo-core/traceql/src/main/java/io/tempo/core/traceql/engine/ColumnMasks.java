@@ -58,7 +58,8 @@ final class ColumnMasks {
         long word = 0;
         int i = 0;
         for (; i <= count - Long.BYTES; i += Long.BYTES) {
-            long highBits = (LittleEndian.getLong(bytes, from + i) + LOW_SEVEN_BITS) & ~LOW_SEVEN_BITS;
+            long highBits =
+                    (LittleEndian.getLong(bytes, from + i) + LOW_SEVEN_BITS) & ~LOW_SEVEN_BITS;
             word |= ((highBits * GATHER) >>> 56) << i;
         }
         for (; i < count; i++) {

@@ -228,7 +228,7 @@ public final class MetricsPlan {
         return empty(_ -> {});
     }
 
-    /** Likewise; {@code growth} is told their heap bytes before they are allocated, and may throw. */
+    /** Likewise; {@code growth} is told their heap bytes before allocation, and may throw. */
     public PartialSeries empty(LongConsumer growth) {
         return new PartialSeries(this, growth);
     }
