@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The data that a job looks at. Recent parts are those of a view that stays open until the query
@@ -33,14 +34,13 @@ public sealed interface Scope {
 
     /** The ids of its parts in memory that have {@linkplain LivePart#isExpired expired}. */
     default List<UUID> expired() {
-        List<RecentPart> parts =
+        Stream<RecentPart> parts =
                 switch (this) {
-                    case Live live -> List.of(live.part());
-                    case Places places -> places.recent();
-                    case LocalBlock _, StoredBlock _, Partitions _ -> List.of();
+                    case Live live -> Stream.of(live.part());
+                    case Places places -> places.recent().stream();
+                    case LocalBlock _, StoredBlock _, Partitions _ -> Stream.of();
                 };
-        return parts.stream()
-                .filter(part -> part instanceof LivePart live && live.isExpired())
+        return parts.filter(part -> part instanceof LivePart live && live.isExpired())
                 .map(RecentPart::blockId)
                 .toList();
     }

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
@@ -52,6 +53,10 @@ final class QueriesAtOnceTest {
 
     private final JobQueue queue =
             new JobQueue(QUERIES, new FrontendMetrics(new SimpleMeterRegistry()));
+
+    /** Room for a few of the large results; the others are computed again. */
+    private final AnswerMemory memory = new AnswerMemory(new MemoryBudget(400_000));
+
     private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
     private final List<TestQuery> queries = new ArrayList<>();
     private final AtomicInteger queriersSoFar = new AtomicInteger();
@@ -111,7 +116,7 @@ final class QueriesAtOnceTest {
                                     ATTEMPTS),
                             queue,
                             ResultCache.of(new BlockList(Clock.systemUTC()), 0),
-                            new AnswerMemory(new MemoryBudget(0)),
+                            memory,
                             FrontendKit.query(
                                     gone,
                                     fate == Fate.TIMED_OUT ? Duration.ofMillis(20) : Duration.ZERO),
@@ -142,8 +147,9 @@ final class QueriesAtOnceTest {
             TracePlace place =
                     new TracePlace(new TraceId(number + 1, index), new UUID(number, index));
             List<String> unreadable = readable ? List.of() : List.of("block " + index);
+            List<TracePlace> places = Collections.nCopies(index % 3 == 0 ? 200 : 1, place);
             return new JobResult(
-                    new Answer.Places(List.of(place)), JobWork.NONE.withUnreadable(unreadable));
+                    new Answer.Places(places), JobWork.NONE.withUnreadable(unreadable));
         }
 
         /** Whether another of a job's few attempts may fail. */
@@ -344,5 +350,6 @@ final class QueriesAtOnceTest {
         clients.close();
         // A job may still be on its way to a querier when its query ends.
         Eventually.until("an idle queue, -Dqueries.seed=" + SEED, queue::isIdle);
+        assertThat(memory.budget().used()).isZero();
     }
 }
