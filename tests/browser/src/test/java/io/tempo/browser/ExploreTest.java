@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
+
+import java.nio.file.Path;
 
 /** Rate, errors and duration, and the links from them. */
 @ExtendWith(ShopInBrowser.class)
@@ -38,12 +41,17 @@ class ExploreTest {
     }
 
     @Test
-    void aYoungServerHasATimeBefore(Browser browser, RunningTempo tempo) {
-        browser.open(
-                tempo.address(
-                        "/ui/?p=changes&since=6h&q=%7B%20name%20=%20%22Load%20cart%22%20%7D"));
-        browser.see(".sides .keys:last-child", "median");
-        browser.see(".call-tree", "Load cart");
+    void aYoungServerHasATimeBefore(Browser browser, @TempDir Path data) throws Exception {
+        // The shared shop has no traces of "now" once other tests have run for some minutes.
+        try (RunningTempo young = new RunningTempo(data)) {
+            young.send(Shop.busy(ShopInBrowser.TRACES, 3600));
+            browser.open(
+                    young.address(
+                            "/ui/?p=changes&since=6h&q=%7B%20name%20=%20%22Load%20cart%22%20%7D"));
+            browser.see(".sides .keys:last-child", "median");
+            browser.see(".call-tree", "Load cart");
+            browser.open("about:blank");
+        }
     }
 
     @Test
