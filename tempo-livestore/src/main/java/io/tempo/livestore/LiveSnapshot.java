@@ -71,7 +71,7 @@ final class LiveSnapshot implements LivePart {
         SpanColumns columns = held;
         if (columns == null) {
             String message =
-                    "the recent spans of block %s left memory before the query had read them"
+                    "the recent spans of block %s were evicted before the query had read them"
                             .formatted(blockId);
             throw new UncheckedIOException(message, new IOException(message));
         }

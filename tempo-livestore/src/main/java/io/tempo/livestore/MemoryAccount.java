@@ -28,7 +28,7 @@ final class MemoryAccount {
         retained.shrinkTo(limit - used());
     }
 
-    /** They may fill what {@link #used} leaves of the limit. */
+    /** Retained columns may fill what {@link #used} leaves of the limit. */
     RetainedColumns retained() {
         return retained;
     }

@@ -107,7 +107,7 @@ class RetainedColumnsTest {
             assertThat(oldest.isExpired()).isTrue();
             assertThatThrownBy(oldest::table)
                     .isInstanceOf(UncheckedIOException.class)
-                    .hasMessageContaining("left memory");
+                    .hasMessageContaining("were evicted");
             assertEachOnce(kit.everywhere(), keys(pushed.toArray(byte[][]::new)));
         } finally {
             views.forEach(RecentView::close);

@@ -38,7 +38,7 @@ final class TableRun {
     private int tables;
     private long seriesBytes;
 
-    /** Whether it has reserved all memory, and so needs no further claims. */
+    /** Whether the job has reserved all memory, and so needs no further claims. */
     private final boolean alone;
 
     /** As {@link JobResult#starts}. */

@@ -5,7 +5,7 @@ import java.util.UUID;
 
 /**
  * Blocks appear to have been deleted before a query read them; or, if it names none, recent spans
- * have left memory.
+ * were evicted from memory.
  */
 final class BlocksGoneException extends RuntimeException {
 

@@ -281,7 +281,7 @@ final class QueryRun implements JobQueue.Source {
         /** Of its bytes, those taken from the memory for answers. */
         private long countedBytes;
 
-        /** Whether an earlier result found no memory to wait in, so that this waits its turn. */
+        /** Whether the job's last result was discarded for lack of memory; it reruns when first. */
         private boolean deferred;
 
         private Runnable onCancel = () -> {};
@@ -372,7 +372,7 @@ final class QueryRun implements JobQueue.Source {
             }
         }
 
-        /** It cannot wait for memory: the jobs before it may need its querier. */
+        /** Never blocks for memory, because earlier jobs may need this querier. */
         private void keepOrDefer(JobResult jobResult, long size) {
             long counted = size < MIN_COUNTED_BYTES || isFirst() ? 0 : size;
             if (counted == 0 || memory.tryAcquireUnmerged(counted)) {

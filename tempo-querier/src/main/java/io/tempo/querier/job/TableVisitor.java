@@ -24,12 +24,12 @@ public interface TableVisitor<A extends Answer> {
     }
 
     /**
-     * Asks it to report the heap bytes of its answer before it takes them, unless these are always
-     * few. The consumer may end the job with an exception.
+     * Sets the consumer to which the visitor reports the heap bytes of its answer before it
+     * allocates them. Visitors with small answers ignore it. The consumer may throw to end the job.
      */
     default void reportMemoryTo(LongConsumer heldBytes) {}
 
-    /** Whether it may get a large table in parts, which cost more time and less memory. */
+    /** Whether the visitor accepts a large table in parts, which is slower but needs less heap. */
     default boolean takesParts() {
         return false;
     }

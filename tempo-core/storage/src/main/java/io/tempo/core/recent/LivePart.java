@@ -8,7 +8,7 @@ import io.tempo.core.model.TraceId;
 public non-sealed interface LivePart extends RecentPart {
 
     /**
-     * Whether the spans have left memory, because ingest needed it and only views still held them.
+     * Whether the spans were evicted: ingest needed the memory, and only views still held them.
      * Reading them throws an {@link java.io.UncheckedIOException} then; a new view has them.
      */
     default boolean isExpired() {
