@@ -129,8 +129,13 @@
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-traceql</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-config</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-config</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-peers</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-cloud</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-cloud</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-distributor</artifactId><version>${project.version}</version></dependency>

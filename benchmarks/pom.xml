@@ -10,6 +10,7 @@
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-distributor</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-blockbuilder</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-livestore</artifactId></dependency>

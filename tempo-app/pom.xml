@@ -10,10 +10,13 @@
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-peers</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-cloud</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-traceql</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-config</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-distributor</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-livestore</artifactId></dependency>

@@ -15,7 +15,10 @@
     <module>storage</module>
     <module>traceql</module>
     <module>index</module>
+    <module>config</module>
     <module>runtime</module>
+    <module>kafka</module>
+    <module>peers</module>
     <module>cloud</module>
   </modules>
 

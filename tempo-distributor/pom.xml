@@ -10,6 +10,7 @@
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId></dependency>
     <dependency><groupId>com.linecorp.armeria</groupId><artifactId>armeria-grpc-protocol</artifactId></dependency>
     <dependency><groupId>org.apache.thrift</groupId><artifactId>libthrift</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>

@@ -10,11 +10,13 @@
 
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId></dependency>
     <!-- Signs remote writes to Amazon Managed Service for Prometheus. -->
     <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sts</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
 </project>

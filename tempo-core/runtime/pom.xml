@@ -7,10 +7,10 @@
     <version>0.4.0</version>
   </parent>
   <artifactId>tempo-core-runtime</artifactId>
-  <description>Configuration, servers, authentication, the span log and identical instances</description>
+  <description>Servers, authentication, TLS and overrides</description>
 
   <dependencies>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-traceql</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-config</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId></dependency>
     <dependency><groupId>com.linecorp.armeria</groupId><artifactId>armeria</artifactId></dependency>
     <dependency><groupId>com.linecorp.armeria</groupId><artifactId>armeria-grpc</artifactId></dependency>
@@ -21,13 +21,10 @@
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
     <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-exposition-textformats</artifactId><scope>runtime</scope></dependency>
-    <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId></dependency>
     <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId></dependency>
-    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
-    <!-- Kafka's clients need it to read records that other producers packed with Snappy; named here for its version. -->
-    <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-config</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -63,7 +60,6 @@
           <execution><goals><goal>revision</goal></goals></execution>
         </executions>
       </plugin>
-      <plugin><groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId></plugin>
     </plugins>
   </build>
 </project>

@@ -79,8 +79,11 @@ class ArchitectureTest {
         moduleMayUse("traceql", "model");
         moduleMayUse("storage", "model");
         moduleMayUse("index", "model", "traceql", "storage");
-        moduleMayUse("runtime", "model", "traceql", "storage");
-        moduleMayUse("cloud", "model", "storage", "runtime");
+        moduleMayUse("config", "model", "traceql");
+        moduleMayUse("runtime", "model", "storage", "config");
+        moduleMayUse("kafka", "model", "storage", "config", "runtime");
+        moduleMayUse("peers", "model", "storage", "config", "runtime");
+        moduleMayUse("cloud", "model", "storage", "config", "runtime");
     }
 
     @Test

@@ -1,0 +1,17 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.tempo</groupId>
+    <artifactId>tempo-core</artifactId>
+    <version>0.4.0</version>
+  </parent>
+  <artifactId>tempo-core-config</artifactId>
+  <description>The configuration: its schema, records and loader</description>
+
+  <dependencies>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-traceql</artifactId></dependency>
+    <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
+  </dependencies>
+</project>

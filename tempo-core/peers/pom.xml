@@ -1,0 +1,21 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.tempo</groupId>
+    <artifactId>tempo-core</artifactId>
+    <version>0.4.0</version>
+  </parent>
+  <artifactId>tempo-core-peers</artifactId>
+  <description>Membership and calls between identical instances</description>
+
+  <dependencies>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin><groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId></plugin>
+    </plugins>
+  </build>
+</project>
