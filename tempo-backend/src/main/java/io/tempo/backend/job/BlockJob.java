@@ -1,10 +1,10 @@
 package io.tempo.backend.job;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.split.Place;
 
-import java.time.Duration;
-import java.time.Instant;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.UUID;
@@ -25,17 +25,23 @@ public record BlockJob(
         UUID output,
         Operation operation) {
 
-    /** Parts of a trace that are further apart are evaluated separately. */
-    private static final Duration NEAR = Duration.ofHours(1);
-
     /** The work that a job does on its inputs. */
     public sealed interface Operation {}
 
     /** Merges the inputs and keeps all traces. */
     public record Merge() implements Operation {}
 
-    /** Merges the inputs without some traces. A single input that has none is left unchanged. */
-    public record Drop(TraceChoice traces) implements Operation {}
+    /**
+     * Merges the inputs without some traces. A single input that has none is left unchanged.
+     *
+     * @param others blocks whose parts of the inputs' traces count in the choice
+     */
+    public record Drop(TraceChoice traces, List<BlockMeta> others) implements Operation {
+        /** For traces that are chosen by their ids. */
+        public Drop(TraceChoice traces) {
+            this(traces, List.of());
+        }
+    }
 
     /** Makes the index of each input. */
     public record IndexBlocks() implements Operation {}
@@ -51,23 +57,16 @@ public record BlockJob(
      *
      * @param others blocks that may have other parts of the inputs' traces
      */
-    public record Search(TraceChoice traces, List<BlockMeta> others) implements Operation {
+    public record Search(TraceChoice traces, List<BlockMeta> others) implements Operation {}
 
-        /** A search of {@code block}, with those of {@code all} that are near it in time. */
-        public static Search of(TraceChoice traces, BlockMeta block, List<BlockMeta> all) {
-            return new Search(
-                    traces,
-                    all.stream()
-                            .filter(other -> !other.blockId().equals(block.blockId()))
-                            .filter(other -> isNear(other, block.startTime(), block.endTime()))
-                            .toList());
-        }
-    }
-
-    /** Whether a block may have spans that are evaluated together with those of a time range. */
-    public static boolean isNear(BlockMeta block, Instant start, Instant end) {
-        return !block.endTime().isBefore(start.minus(NEAR))
-                && !block.startTime().isAfter(end.plus(NEAR));
+    /** Those of {@code all} blocks that may have other parts of the traces of {@code inputs}. */
+    public static List<BlockMeta> neighbours(List<BlockMeta> inputs, List<BlockMeta> all) {
+        Bounds times = inputs.stream().map(Place::timesOf).reduce(Bounds::union).orElseThrow();
+        List<UUID> own = inputs.stream().map(BlockMeta::blockId).toList();
+        return all.stream()
+                .filter(other -> Place.areNear(times, Place.timesOf(other)))
+                .filter(other -> !own.contains(other.blockId()))
+                .toList();
     }
 
     public BlockJob {

@@ -56,4 +56,13 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
         }
         return expired;
     }
+
+    @Override
+    public boolean readsAllAttributes() {
+        return rules.stream()
+                .anyMatch(
+                        rule ->
+                                MatchingTraces.of(TraceSelector.parse(rule.query))
+                                        .readsAllAttributes());
+    }
 }

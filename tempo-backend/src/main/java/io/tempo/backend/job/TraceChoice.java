@@ -23,4 +23,9 @@ public sealed interface TraceChoice permits TraceSelector, ExpiredTraces, FoundT
      * @throws IllegalArgumentException if a query is invalid
      */
     DropFilter filter(Lists lists) throws IOException;
+
+    /** Whether the filter reads all attributes, as {@code words()} does. */
+    default boolean readsAllAttributes() {
+        return false;
+    }
 }

@@ -2,13 +2,15 @@ package io.tempo.backend.job;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.merge.DropFilter;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.split.Place;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
-import io.tempo.core.traceql.TraceFilterQuery;
+import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 
@@ -83,11 +85,32 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
         return parsed;
     }
 
-    /**
-     * Whether the query tests each span by itself, so that a trace matches if any part of it does.
-     */
-    public boolean isSpanFilter() {
-        return query != null && TraceFilterQuery.isSpanFilter(parse(query));
+    /** Whether the traces must be searched for, because an id alone does not select them. */
+    public boolean needsSearch() {
+        return query != null || hasTimeRange();
+    }
+
+    /** Whether a trace can match although none of its parts does, or the other way round. */
+    public boolean needsWholeTraces() {
+        return hasTimeRange() || (query != null && SpanRelations.needsWholeTraces(parse(query)));
+    }
+
+    private boolean hasTimeRange() {
+        return from != null || to != null;
+    }
+
+    @Override
+    public boolean readsAllAttributes() {
+        return query != null && MatchingTraces.of(parse(query)).readsAllAttributes();
+    }
+
+    /** Whether a block must be searched. The time range may lie between two parts of a trace. */
+    public boolean isNear(BlockMeta block) {
+        return Place.areNear(Place.timesOf(block), times());
+    }
+
+    private Bounds times() {
+        return new Bounds(from == null ? 0 : nanos(from), to == null ? Long.MAX_VALUE : nanos(to));
     }
 
     /** Whether a block may have such traces, by its times. */
@@ -98,8 +121,8 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
 
     @Override
     public DropFilter filter(Lists lists) {
-        long start = from == null ? 0 : nanos(from);
-        long end = to == null ? Long.MAX_VALUE : nanos(to);
+        long start = times().min();
+        long end = times().max();
         if (query != null) {
             MatchingTraces matching = MatchingTraces.of(parse(query)).between(start, end);
             return matching::in;

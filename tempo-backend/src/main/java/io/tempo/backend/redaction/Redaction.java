@@ -60,7 +60,7 @@ public record Redaction(
         DONE
     }
 
-    /** How far a query has been evaluated. Stays {@code OPEN} for a redaction by ids. */
+    /** How far a query has been evaluated. Stays {@code OPEN} for a redaction by ids alone. */
     public enum Search {
         OPEN,
         /** Some blocks were unreadable; the search is repeated once they are repaired or gone. */

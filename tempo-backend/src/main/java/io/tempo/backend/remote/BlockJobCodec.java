@@ -43,6 +43,12 @@ final class BlockJobCodec {
 
     // ---- jobs ----
 
+    private static BlockRewrite.Builder withOthers(
+            List<BlockMeta> others, BlockRewrite.Builder rewrite) {
+        others.forEach(other -> rewrite.addOthers(ByteString.copyFrom(BlockMetaJson.write(other))));
+        return rewrite;
+    }
+
     static NextJobResponse encode(BlockJob job) {
         BlockRewrite.Builder rewrite = BlockRewrite.newBuilder().setOutput(job.output().toString());
         CompactionDetail.Builder ids = CompactionDetail.newBuilder();
@@ -53,12 +59,11 @@ final class BlockJobCodec {
         switch (job.operation()) {
             case BlockJob.Merge _, BlockJob.IndexBlocks _ -> {}
             case BlockJob.IndexDay(LocalDate day) -> rewrite.setDay(day.toString());
-            case BlockJob.Drop(TraceChoice traces) -> encode(traces, rewrite);
+            case BlockJob.Drop(TraceChoice traces, List<BlockMeta> others) ->
+                    encode(traces, withOthers(others, rewrite));
             case BlockJob.Count(TraceChoice traces) -> encode(traces, rewrite.setCountOnly(true));
-            case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) -> {
-                encode(traces, rewrite.setCountOnly(true).setSearch(true));
-                others.forEach(o -> rewrite.addOthers(ByteString.copyFrom(BlockMetaJson.write(o))));
-            }
+            case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
+                    encode(traces, withOthers(others, rewrite).setCountOnly(true).setSearch(true));
         }
         return NextJobResponse.newBuilder()
                 .setJobId(job.id().toString())
@@ -131,10 +136,13 @@ final class BlockJobCodec {
         if (traces == null) {
             return new BlockJob.Merge();
         }
+        List<BlockMeta> others = metas(rewrite.getOthersList(), place);
         if (rewrite.getSearch()) {
-            return new BlockJob.Search(traces, metas(rewrite.getOthersList(), place));
+            return new BlockJob.Search(traces, others);
         }
-        return rewrite.getCountOnly() ? new BlockJob.Count(traces) : new BlockJob.Drop(traces);
+        return rewrite.getCountOnly()
+                ? new BlockJob.Count(traces)
+                : new BlockJob.Drop(traces, others);
     }
 
     private static List<BlockMeta> metas(List<ByteString> encoded, String place)

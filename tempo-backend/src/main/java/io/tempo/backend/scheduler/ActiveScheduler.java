@@ -149,6 +149,7 @@ final class ActiveScheduler {
                     merge != null;
                     merge = merges.next(ledger.state())) {
                 if (disk.hasRoomFor(context.sizes().of(merge.inputs()))
+                        && knowsAllParts(merge)
                         && isFree(merge.tenant(), merge.inputs(), JobKind.COMPACTION)) {
                     return Optional.of(begin(merge, worker));
                 }
@@ -195,7 +196,7 @@ final class ActiveScheduler {
                         merge.tenant(),
                         merge.inputs(),
                         RewrittenBlocks.id(merge.asOf()),
-                        merge.operation()),
+                        merge.operation(context.blocks().blocks(merge.tenant()).live())),
                 worker,
                 null);
     }
@@ -207,6 +208,12 @@ final class ActiveScheduler {
         context.metrics().created(running);
         LOG.debug("assigned to worker {}: {}", worker, running);
         return job;
+    }
+
+    /** A block that the list lacks may have the span for which a trace is kept. */
+    private boolean knowsAllParts(MergeQueue.Merge merge) {
+        return merge.expired() == null
+                || context.blocks().known(merge.tenant()).missing().isEmpty();
     }
 
     /** Whether blocks still exist and may be replaced. */

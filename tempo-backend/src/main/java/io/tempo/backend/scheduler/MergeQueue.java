@@ -70,8 +70,11 @@ final class MergeQueue {
             return inputs.size() == 1 && expired != null ? JobKind.RETENTION : JobKind.COMPACTION;
         }
 
-        BlockJob.Operation operation() {
-            return expired == null ? new BlockJob.Merge() : new BlockJob.Drop(expired);
+        /** The operation, given the tenant's live blocks. */
+        BlockJob.Operation operation(List<BlockMeta> live) {
+            return expired == null
+                    ? new BlockJob.Merge()
+                    : new BlockJob.Drop(expired, BlockJob.neighbours(inputs, live));
         }
     }
 

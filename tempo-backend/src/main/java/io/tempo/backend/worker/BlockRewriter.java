@@ -4,7 +4,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.TraceChoice;
-import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
@@ -29,6 +28,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -46,7 +46,7 @@ public final class BlockRewriter {
     /** Small, because each page is read once; separate from the cache of queries. */
     private static final long COLUMN_CACHE_BYTES = 16 << 20;
 
-    /** Memory for a trace that a redaction's query needs whole. */
+    /** Memory for a split trace that a query needs whole. */
     private static final long ASSEMBLED_BYTES = Runtime.getRuntime().maxMemory() / 8;
 
     private final BlockStore store;
@@ -110,10 +110,11 @@ public final class BlockRewriter {
             }
             return switch (job.operation()) {
                 case BlockJob.Merge _ -> merge(job, inputs, null);
-                case BlockJob.Drop(TraceChoice traces) -> drop(job, inputs, filter(job, traces));
+                case BlockJob.Drop(TraceChoice traces, List<BlockMeta> others) ->
+                        drop(job, inputs, filter(job, traces, others));
                 case BlockJob.Count(TraceChoice traces) -> count(inputs, filter(job, traces));
                 case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
-                        search(job, inputs, traces, others);
+                        search(job, inputs, filter(job, traces, others));
                 case BlockJob.IndexBlocks _, BlockJob.IndexDay _ ->
                         throw new IllegalArgumentException("an index job rewrites no block");
             };
@@ -129,6 +130,18 @@ public final class BlockRewriter {
 
     private DropFilter filter(BlockJob job, TraceChoice traces) throws IOException {
         return traces.filter(list -> TraceList.read(store, job.tenant(), list, job.inputs()));
+    }
+
+    /** A filter that judges traces together with their parts in other blocks. */
+    private DropFilter filter(BlockJob job, TraceChoice traces, List<BlockMeta> others)
+            throws IOException {
+        if (others.isEmpty()) {
+            return filter(job, traces);
+        }
+        // Counted only: the limit of a trace must not depend on the load.
+        memory.reserve(ASSEMBLED_BYTES);
+        return WholeTraceFilter.of(
+                traces, filter(job, traces), store, job.inputs(), others, ASSEMBLED_BYTES);
     }
 
     /** Writes the new block; {@code filter} is null if all traces stay. */
@@ -179,22 +192,18 @@ public final class BlockRewriter {
         return new BlockJobResult.Unchanged(found);
     }
 
-    private BlockJobResult search(
-            BlockJob job, List<BlockReader> inputs, TraceChoice traces, List<BlockMeta> others)
+    private BlockJobResult search(BlockJob job, List<BlockReader> inputs, DropFilter filter)
             throws IOException {
-        DropFilter filter = filter(job, traces);
-        List<BlockMeta> needed =
-                traces instanceof TraceSelector selector && selector.isSpanFilter()
-                        ? List.of()
-                        : others;
-        // Counted only: the limit of a trace must not depend on the load.
-        memory.reserve(ASSEMBLED_BYTES);
         List<TraceId> found = new ArrayList<>();
         for (BlockReader input : inputs) {
             try {
-                found.addAll(new RedactionSearch(store, filter, needed, ASSEMBLED_BYTES).in(input));
-            } catch (RedactionSearch.TraceTooLargeException e) {
-                return new BlockJobResult.Failed(e.getMessage());
+                count(
+                        input,
+                        table -> {
+                            BitSet matching = filter.dropped(table);
+                            matching.stream().mapToObj(table::traceId).forEach(found::add);
+                            return matching;
+                        });
             } catch (IOException e) {
                 return failure(
                         e, new BlockJobResult.Damaged(input.meta().blockId(), e.getMessage()));

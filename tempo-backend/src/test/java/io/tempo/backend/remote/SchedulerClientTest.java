@@ -100,13 +100,14 @@ class SchedulerClientTest {
         ExpiredTraces.Rule errors = new ExpiredTraces.Rule("{ status = error }", false);
         for (BlockJob.Operation operation :
                 List.of(
-                        new BlockJob.Drop(new ExpiredTraces(List.of(errors), true)),
+                        new BlockJob.Drop(
+                                new ExpiredTraces(List.of(errors), true),
+                                List.of(meta(1), meta(3))),
                         new BlockJob.Drop(new TraceSelector(ids, null, null, NOW)),
                         new BlockJob.Count(
                                 new TraceSelector(List.of(), "{ name = \"a\" }", NOW, null)),
-                        BlockJob.Search.of(
+                        new BlockJob.Search(
                                 new TraceSelector(List.of(), "{ }", null, null),
-                                meta(1),
                                 List.of(meta(1), meta(3))),
                         new BlockJob.Drop(new FoundTraces(List.of(new UUID(3, 4)))),
                         new BlockJob.Drop(new FoundTraces(List.of())),

@@ -20,6 +20,8 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -107,6 +109,41 @@ class RedactionTest {
         run(server);
         assertThat(simulation.objects.list("").stream().filter(o -> o.key().endsWith("/traces")))
                 .isEmpty();
+    }
+
+    @Test
+    void aTraceGoesThatMatchesOnlyAsAWhole() throws IOException {
+        simulation.block(simulation.clock.instant().minus(Duration.ofMinutes(59)), 1, 11);
+        simulation.block(12, 21);
+        Simulation.Server server = ready();
+
+        submit(server, query("{ span:id =~ `0*b` } && { span:id =~ `0*c` }"), false);
+        run(server);
+        run(server);
+
+        assertThat(simulation.spans()).containsExactly(1L, 21L);
+    }
+
+    /** The range is around the first part, between the parts, or around the second. */
+    @ParameterizedTest
+    @ValueSource(ints = {40, 20, 0})
+    void aTimeRangeChoosesTracesAndAllTheirPartsGo(int minutesAgo) throws IOException {
+        Instant now = simulation.clock.instant();
+        simulation.block(now.minus(Duration.ofMinutes(50)), 1);
+        simulation.block(now.minus(Duration.ofMinutes(40)), 11);
+        simulation.block(12, 21);
+        Simulation.Server server = ready();
+        Instant time = now.minus(Duration.ofMinutes(minutesAgo));
+        List<TraceId> both = List.of(new TraceId(0, 1), new TraceId(0, 2));
+
+        submit(
+                server,
+                new TraceSelector(both, null, time.minusSeconds(5), time.plusSeconds(5)),
+                false);
+        run(server);
+        run(server);
+
+        assertThat(simulation.spans()).containsExactly(1L, 21L);
     }
 
     @Test

@@ -71,6 +71,18 @@ class TraceRetentionTest {
     }
 
     @Test
+    void aPartInAnotherHourStaysWithItsTrace() throws IOException {
+        world.block(world.clock.instant().plus(Duration.ofMinutes(59)), 12, 22);
+        world.block(world.clock.instant().minus(Duration.ofMinutes(59)), 13, 23);
+        pass(Duration.ofHours(2));
+        assertThat(world.live()).hasSizeGreaterThan(1);
+
+        pass(DAY.multipliedBy(4));
+
+        assertThat(world.spans()).containsExactly(11L, 12L, 13L);
+    }
+
+    @Test
     void aBlockWithNothingToLeaveOutIsNotWrittenAnew() throws IOException {
         pass(Duration.ofHours(2));
         BlockMeta clean = world.block(11);

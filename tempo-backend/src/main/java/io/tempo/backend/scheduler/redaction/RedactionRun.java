@@ -40,7 +40,8 @@ import java.util.function.UnaryOperator;
  *
  * <ol>
  *   <li>the spans that were recent at the time of the request are in stored blocks;
- *   <li>a query is evaluated on all blocks, and the ids of the matching traces are stored;
+ *   <li>a query or a time range is evaluated on whole traces, and the ids of the matching traces
+ *       are stored;
  *   <li>all live and expired blocks are without the traces;
  *   <li>all processes know the new blocks: the state is {@code deleting};
  *   <li>no block, index or day file has the traces: the state is {@code done}.
@@ -104,7 +105,7 @@ public final class RedactionRun {
     }
 
     boolean isSearching(Redaction redaction) {
-        return traces.query() != null && redaction.search() == Search.OPEN;
+        return traces.needsSearch() && redaction.search() == Search.OPEN;
     }
 
     /** The next block that needs a job; empty if there is none for now. */
@@ -119,9 +120,11 @@ public final class RedactionRun {
     /** The job that a block needs in the current step. */
     BlockJob.Operation operation(Redaction redaction, BlockMeta block) throws IOException {
         if (isSearching(redaction)) {
-            return BlockJob.Search.of(traces, block, parts.expired().withLive(tenant));
+            List<BlockMeta> all =
+                    traces.needsWholeTraces() ? parts.expired().withLive(tenant) : List.of();
+            return new BlockJob.Search(traces, BlockJob.neighbours(List.of(block), all));
         }
-        if (traces.query() != null) {
+        if (traces.needsSearch()) {
             return new BlockJob.Drop(new FoundTraces(redaction.lists()));
         }
         return redaction.dryRun() ? new BlockJob.Count(traces) : new BlockJob.Drop(traces);
@@ -196,11 +199,13 @@ public final class RedactionRun {
     }
 
     private boolean mayHave(BlockMeta block, Redaction redaction) {
-        if (traces.query() != null) {
-            return isSearching(redaction) ? traces.mayBeIn(block) : !redaction.lists().isEmpty();
-        }
-        if (!traces.mayBeIn(block)) {
+        if (isSearching(redaction)
+                ? !traces.isNear(block)
+                : traces.needsSearch() && redaction.lists().isEmpty()) {
             return false;
+        }
+        if (traces.query() != null) {
+            return true;
         }
         try {
             for (TraceId trace : traces.traceIds()) {

@@ -67,6 +67,11 @@ public final class SpanTable implements TraceTable {
         this.layout = layout;
     }
 
+    /** The columns that hold its spans, and possibly others. */
+    public SpanColumns columns() {
+        return c;
+    }
+
     /** How the table orders them. */
     public TraceLayout layout() {
         return layout;
@@ -216,6 +221,12 @@ public final class SpanTable implements TraceTable {
             errors[i] = s.serviceErrors[from + i];
         }
         return new ServiceStats(services, spans, errors);
+    }
+
+    @Override
+    public SpanTable select(int... traces) {
+        int[] ordinals = inOrder(layout.traces, traces, traces.length);
+        return new SpanTable(c, TraceLayout.of(c, ordinals));
     }
 
     @Override

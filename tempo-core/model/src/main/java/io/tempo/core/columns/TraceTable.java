@@ -173,6 +173,17 @@ public interface TraceTable {
         throw new UnsupportedOperationException("a table in memory has no pages");
     }
 
+    /**
+     * A table of some of the traces, which reads only the pages that hold them, each once. Its
+     * bytes count as this table's, and its {@link #attributeKeys} may include those of other traces.
+     *
+     * @param traces ascending, at least one; the table keeps the array
+     * @throws UnsupportedOperationException if the rows of this table are not traces
+     */
+    default TraceTable select(int... traces) {
+        throw new UnsupportedOperationException("the rows of this table are not traces");
+    }
+
     /** Bytes read from storage for this table so far; 0 for live data. */
     long bytesRead();
 

@@ -3,6 +3,7 @@ package io.tempo.core.block;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.RangeReader;
@@ -11,6 +12,7 @@ import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.ParquetSchema;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
@@ -198,6 +200,25 @@ public final class BlockReader {
      */
     public boolean contains(TraceId id) throws IOException {
         return rowOf(id) != null;
+    }
+
+    /** The ids of a row group, which stay in the cache. */
+    public TraceIds traceIds(int rowGroup) throws IOException {
+        return locator.ids(rowGroup);
+    }
+
+    /** Those of some traces that the block has, as a table for each row group. Reads only ids. */
+    public List<TraceTable> tables(TraceIds ids) throws IOException {
+        return locator.rows(ids).stream().<TraceTable>map(BlockTraceTable::new).toList();
+    }
+
+    /** Everything that is stored of those of some traces that the block has, by row group. */
+    public List<SpanColumns> findTraces(TraceIds ids) throws IOException {
+        List<SpanColumns> found = new ArrayList<>();
+        for (RowRange rows : locator.rows(ids)) {
+            found.add(SpanAssembler.read(rows));
+        }
+        return found;
     }
 
     private boolean mayContain(TraceId id) throws IOException {

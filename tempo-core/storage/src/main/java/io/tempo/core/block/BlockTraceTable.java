@@ -37,6 +37,9 @@ final class BlockTraceTable implements TraceTable {
     /** What a query that relates spans to each other needs for one of them. */
     private static final long COLUMN_BYTES_A_SPAN = 100;
 
+    /** Decoded bytes for each stored one, at least. */
+    private static final int COMPRESSION = 3;
+
     private final RowRange rows;
     private final BlockSchema schema;
     private final StoredTrees trees;
@@ -114,7 +117,7 @@ final class BlockTraceTable implements TraceTable {
     @Override
     public TraceId traceId(int trace) {
         if (traceIds == null) {
-            traceIds = read(rows::traceIds);
+            traceIds = read(rows::cachedTraceIds);
         }
         return new TraceId(traceIds[2 * trace], traceIds[2 * trace + 1]);
     }
@@ -185,7 +188,16 @@ final class BlockTraceTable implements TraceTable {
 
     @Override
     public long memoryBytes(boolean attributes) {
-        return rowGroupBytes(attributes) * rows.rows() / Math.max(1, rows.file.rows(rows.rowGroup));
+        if (rows.isWhole()) {
+            return rowGroupBytes(attributes);
+        }
+        double share =
+                rows.hasStructure()
+                        ? (double) spanCount() / Math.max(1, rows.entries(schema.spanStart))
+                        : (double) rows.rows() / rows.file.rows(rows.rowGroup);
+        // Scattered rows hold whole pages from a bucket, which are compressed.
+        double held = isRemote() ? rows.pageShare() / COMPRESSION : 0;
+        return (long) (rowGroupBytes(attributes) * Math.max(share, held));
     }
 
     private long rowGroupBytes(boolean attributes) {
@@ -310,7 +322,8 @@ final class BlockTraceTable implements TraceTable {
     private boolean isDecoded(TableColumn column) {
         return column instanceof NumberField number && numbers[number.ordinal()] != null
                 || column instanceof StringField text && strings[text.ordinal()] != null
-                || column == TableColumn.Derived.TRACE_IDS && traceIds != null;
+                || column == TableColumn.Derived.TRACE_IDS
+                        && (traceIds != null || rows.keptTraceIds() != null);
     }
 
     @Override
@@ -352,6 +365,11 @@ final class BlockTraceTable implements TraceTable {
     @Override
     public TraceTable traceAlone(int trace) {
         return new BlockTraceTable(singleRows.row(trace));
+    }
+
+    @Override
+    public TraceTable select(int... traces) {
+        return new BlockTraceTable(rows.select(traces));
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.tempo.core.parquet.ColumnCache.Kind;
 import io.tempo.core.parquet.LeafData;
 import io.tempo.core.parquet.ParquetException;
 import io.tempo.core.parquet.ParquetFile;
+import io.tempo.core.parquet.Rows;
 import io.tempo.core.parquet.SeenLevels;
 
 import java.io.IOException;
@@ -28,9 +29,11 @@ public final class RowRange {
 
     private static final int SPAN_LEVEL = 3;
 
+    /** Spans in a page of a typical column. */
+    private static final double PAGE_SPANS = 4096;
+
     private final String name;
-    private final int fromRow;
-    private final int toRow;
+    private final Rows selected;
     private final boolean whole;
     private final SeenLevels levels = new SeenLevels();
     private Structure structure;
@@ -49,18 +52,27 @@ public final class RowRange {
             int rowGroup,
             int fromRow,
             int toRow) {
+        this(schema, file, name, rowGroup, Rows.range(fromRow, toRow));
+    }
+
+    private RowRange(BlockSchema schema, ParquetFile file, String name, int rowGroup, Rows rows) {
         this.schema = schema;
         this.file = file;
         this.name = name;
         this.rowGroup = rowGroup;
-        this.fromRow = fromRow;
-        this.toRow = toRow;
-        this.whole = fromRow == 0 && toRow == file.rows(rowGroup);
+        this.selected = rows;
+        this.whole = rows.count() == file.rows(rowGroup);
         this.structureLeaf = schema.spanKind;
     }
 
     public int rows() {
-        return toRow - fromRow;
+        return selected.count();
+    }
+
+    /** The share of the row group's pages that hold these rows, about; reads nothing. */
+    double pageShare() {
+        double spanned = (double) (selected.to() - selected.from()) / file.rows(rowGroup);
+        return Math.min(spanned, PAGE_SPANS * rows() / Math.max(1, entries(schema.spanStart)));
     }
 
     /** Whether these are all rows of the row group. */
@@ -75,7 +87,12 @@ public final class RowRange {
 
     /** Likewise, those from one to before another. */
     RowRange part(int from, int to) {
-        return new RowRange(schema, file, name, rowGroup, fromRow + from, fromRow + to);
+        return new RowRange(schema, file, name, rowGroup, selected.slice(from, to));
+    }
+
+    /** Likewise, single ones in ascending order. */
+    RowRange select(int... rows) {
+        return new RowRange(schema, file, name, rowGroup, selected.select(rows));
     }
 
     /** Whether the version has the leaf and its chunk may hold a value; reads nothing. */
@@ -93,7 +110,7 @@ public final class RowRange {
         try {
             return whole
                     ? file.read(rowGroup, leaf)
-                    : file.readRows(rowGroup, leaf, fromRow, toRow, levels);
+                    : file.readRows(rowGroup, leaf, selected, levels);
         } catch (IOException e) {
             throw failed(leaf, e);
         }
@@ -212,7 +229,7 @@ public final class RowRange {
             if (whole) {
                 file.prefetch(rowGroup, leaves);
             } else {
-                file.prefetchRows(rowGroup, leaves, fromRow, toRow);
+                file.prefetchRows(rowGroup, leaves, selected);
             }
         } catch (IOException e) {
             throw new IOException(name + ": row group " + rowGroup + ": " + e.getMessage(), e);
@@ -222,7 +239,7 @@ public final class RowRange {
     /** As {@link ParquetFile#hold}, for these rows. */
     void hold(BitSet leaves, BitSet dictionaryLeaves) throws IOException {
         try {
-            file.hold(rowGroup, fromRow, toRow, leaves, dictionaryLeaves);
+            file.hold(rowGroup, selected, leaves, dictionaryLeaves);
         } catch (IOException e) {
             throw new IOException(name + ": row group " + rowGroup + ": " + e.getMessage(), e);
         }
@@ -395,6 +412,29 @@ public final class RowRange {
         return starts;
     }
 
+    /** As {@link #traceIds}, which nobody may change; those of a whole row group are cached. */
+    long[] cachedTraceIds() throws IOException {
+        long[] all = keptTraceIds();
+        if (all == null) {
+            long[] ids = traceIds();
+            if (whole) {
+                file.keep(Kind.TRACE_IDS, ~rowGroup, ids, (long) Long.BYTES * ids.length);
+            }
+            return ids;
+        }
+        if (whole) {
+            return all;
+        }
+        long[] ids = new long[2 * rows()];
+        Arrays.setAll(ids, half -> all[2 * selected.get(half / 2) + half % 2]);
+        return ids;
+    }
+
+    /** The cached ids of the row group, or null. Single pages have the keys from 0 on. */
+    long[] keptTraceIds() {
+        return file.kept(Kind.TRACE_IDS, ~rowGroup, long[].class);
+    }
+
     /** Trace ids of the rows, two numbers each: high, low. */
     public long[] traceIds() throws IOException {
         LeafData data = readRequired(schema.traceId, rows());
@@ -405,7 +445,7 @@ public final class RowRange {
             if (strings.length(id) != TraceId.BYTES) {
                 throw damaged(
                         schema.traceId,
-                        "has an id of " + strings.length(id) + " bytes in row " + (fromRow + row));
+                        "has an id of " + strings.length(id) + " bytes in row " + selected.get(row));
             }
             TraceId traceId = TraceId.fromBytes(strings.bytes(), strings.offset(id));
             ids[2 * row] = traceId.high();

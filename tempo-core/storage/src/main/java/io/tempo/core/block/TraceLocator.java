@@ -2,11 +2,14 @@ package io.tempo.core.block;
 
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ColumnBounds;
 import io.tempo.core.parquet.ColumnCache.Kind;
 import io.tempo.core.parquet.ParquetFile;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
@@ -63,6 +66,50 @@ final class TraceLocator {
             row = rowGroup < 0 || rowGroup == hinted ? null : find(id, rowGroup);
         }
         return row;
+    }
+
+    /** The ids of a row group. */
+    TraceIds ids(int rowGroup) throws IOException {
+        RowRange all = range(rowGroup, 0, file.rows(rowGroup));
+        try {
+            return TraceIds.ofSorted(all.cachedTraceIds());
+        } catch (IllegalArgumentException e) {
+            throw all.damaged(schema.traceId, "is not sorted: " + e.getMessage());
+        }
+    }
+
+    /** The rows of those of some traces that the file has, by row group. */
+    List<RowRange> rows(TraceIds wanted) throws IOException {
+        List<RowRange> found = new ArrayList<>();
+        for (int next = 0; next < wanted.size() && file.rowGroupCount() > 0; ) {
+            TraceId first = wanted.get(next);
+            int rowGroup = onlyRowGroup(first);
+            TraceIds ids = ids(rowGroup);
+            if (!spans(ids, first)) {
+                next++;
+                continue;
+            }
+            TraceIds here = wanted.between(first, ids.last());
+            int[] rows = here.stream().mapToInt(ids::indexOf).filter(row -> row >= 0).toArray();
+            if (rows.length > 0) {
+                found.add(range(rowGroup, 0, ids.size()).select(rows));
+            }
+            next += here.size();
+        }
+        return found;
+    }
+
+    /** The only row group that can have an id. */
+    private int onlyRowGroup(TraceId id) throws IOException {
+        if (file.rowGroupCount() == 1) {
+            return 0;
+        }
+        int hinted = index() == null ? -1 : index().rowGroupFor(id);
+        return hinted >= 0 && spans(ids(hinted), id) ? hinted : Math.max(0, rowGroup(id));
+    }
+
+    private static boolean spans(TraceIds ids, TraceId id) {
+        return !ids.isEmpty() && ids.get(0).compareTo(id) <= 0 && ids.last().compareTo(id) >= 0;
     }
 
     private Row find(TraceId id, int rowGroup) throws IOException {

@@ -335,6 +335,54 @@ public final class ParquetFile {
         if (offsets == null) {
             return readRowsWithoutIndex(chunk, from, to);
         }
+        LeafData data = decodeRows(chunk, offsets, from, to, seen);
+        release(chunk);
+        return data;
+    }
+
+    /** Likewise for rows that need not be neighbours; each page is read and decoded once. */
+    public LeafData readRows(int rowGroup, int leaf, Rows rows, SeenLevels seen)
+            throws IOException {
+        if (rows.isRange()) {
+            return readRows(rowGroup, leaf, rows.from(), rows.to(), seen);
+        }
+        prefetchRows(rowGroup, new int[] {leaf}, rows);
+        ChunkMeta chunk = chunk(rowGroup, leaf);
+        PageOffsets offsets = indexes.offsets(chunk, fetcher);
+        RowGather gathered = new RowGather(chunk.leaf(), pinnedDictionary(chunk));
+        for (int from = 0, to = 0; from < rows.count(); from = to) {
+            int first = rows.get(from);
+            int end = offsets == null ? rows.to() : offsets.firstRow()[offsets.pageOf(first) + 1];
+            while (to < rows.count() && rows.get(to) < end) {
+                to++;
+            }
+            LeafData data =
+                    offsets == null
+                            ? readRowsWithoutIndex(chunk, first, end)
+                            : decodeRows(chunk, offsets, first, rows.get(to - 1) + 1, seen);
+            try {
+                gathered.add(data, rows.single, from, to);
+            } catch (MalformedException e) {
+                throw chunk.damaged(chunk.start(), e);
+            }
+        }
+        release(chunk);
+        return gathered.build();
+    }
+
+    /** The dictionary that all pages use until the chunk is released, whatever the cache evicts. */
+    private ChunkDecoder.Dictionary pinnedDictionary(ChunkMeta chunk) throws IOException {
+        if (chunk.dataStart() <= chunk.start()) {
+            return ChunkDecoder.Dictionary.NONE;
+        }
+        ChunkDecoder.Dictionary dictionary = dictionary(chunk, chunk.dataStart());
+        dictionaries.put(chunk, dictionary);
+        return dictionary;
+    }
+
+    private LeafData decodeRows(
+            ChunkMeta chunk, PageOffsets offsets, int from, int to, SeenLevels seen)
+            throws IOException {
         Pages pages = indexedPages(chunk, offsets, from, to);
         int first = offsets.pageOf(from);
         int end = offsets.pageOf(to - 1) + 1;
@@ -342,17 +390,8 @@ public final class ParquetFile {
         int rows = offsets.firstRow()[end] - firstRow;
         Page page = pages.data().getFirst();
         if (end - first == 1 && PagePart.isPossible(chunk.leaf(), page)) {
-            LeafData part =
-                    PagePart.decode(
-                            chunk,
-                            pages.dictionary(),
-                            page,
-                            rows,
-                            from - firstRow,
-                            to - firstRow,
-                            seen);
-            release(chunk);
-            return part;
+            return PagePart.decode(
+                    chunk, pages.dictionary(), page, rows, from - firstRow, to - firstRow, seen);
         }
         LeafData data = ChunkDecoder.decode(chunk, pages.dictionary(), pages.data());
         int found = rows(data);
@@ -361,7 +400,6 @@ public final class ParquetFile {
                     "pages %d to %d have %d rows, the offset index says %d"
                             .formatted(first, end - 1, found, rows));
         }
-        release(chunk);
         return RowSlice.of(
                 chunk.leaf(),
                 data,
@@ -693,19 +731,17 @@ public final class ParquetFile {
     /**
      * Reads in one round what a scan will decode, and keeps the bytes as long as this view lives.
      *
-     * @param fromRow the first row that is needed
-     * @param toRow the one after the last
      * @param leaves whose pages are needed
      * @param dictionaryLeaves of which only the dictionary is needed
      */
-    public void hold(int rowGroup, int fromRow, int toRow, BitSet leaves, BitSet dictionaryLeaves)
+    public void hold(int rowGroup, Rows rows, BitSet leaves, BitSet dictionaryLeaves)
             throws IOException {
         List<Fetcher.Range> ranges = new ArrayList<>();
         for (int leaf : leaves.stream().toArray()) {
-            if (fromRow == 0 && toRow == rows(rowGroup)) {
+            if (rows.count() == rows(rowGroup)) {
                 addWhole(chunk(rowGroup, leaf), ranges);
             } else {
-                addRows(chunk(rowGroup, leaf), fromRow, toRow, ranges);
+                addRows(chunk(rowGroup, leaf), rows, ranges);
             }
         }
         for (int leaf : dictionaryLeaves.stream().toArray()) {
@@ -729,18 +765,23 @@ public final class ParquetFile {
     public void prefetchRows(int rowGroup, int[] leaves, long fromRow, long toRow)
             throws IOException {
         Objects.checkFromToIndex(fromRow, toRow, rows(rowGroup));
-        if (fromRow == toRow) {
+        prefetchRows(rowGroup, leaves, Rows.range((int) fromRow, (int) toRow));
+    }
+
+    /** Likewise for rows that need not be neighbours. */
+    public void prefetchRows(int rowGroup, int[] leaves, Rows rows) throws IOException {
+        if (rows.count() == 0) {
             return;
         }
         List<Fetcher.Range> ranges = new ArrayList<>(2 * leaves.length);
         for (int leaf : leaves) {
-            addRows(chunk(rowGroup, leaf), (int) fromRow, (int) toRow, ranges);
+            addRows(chunk(rowGroup, leaf), rows, ranges);
         }
         fetcher.readAhead(ranges);
     }
 
     /** Adds the pages that hold some rows, at least one, and the dictionary. */
-    private void addRows(ChunkMeta chunk, int fromRow, int toRow, List<Fetcher.Range> ranges)
+    private void addRows(ChunkMeta chunk, Rows rows, List<Fetcher.Range> ranges)
             throws IOException {
         PageOffsets offsets = indexes.offsets(chunk, fetcher);
         if (offsets == null) {
@@ -751,12 +792,15 @@ public final class ParquetFile {
         if (dictionary > 0 && dictionary <= Integer.MAX_VALUE - 16 && known(chunk) == null) {
             ranges.add(new Fetcher.Range(chunk, chunk.start(), (int) dictionary));
         }
-        int first = offsets.pageOf(fromRow);
-        int last = offsets.pageOf(toRow - 1);
-        long start = offsets.offset()[first];
-        long length = offsets.offset()[last] + offsets.length()[last] - start;
-        if (length <= Integer.MAX_VALUE - 16) {
-            ranges.add(new Fetcher.Range(chunk, start, (int) length));
+        BitSet pages = rows.pages(offsets);
+        for (int first = pages.nextSetBit(0); first >= 0; ) {
+            int last = pages.nextClearBit(first) - 1;
+            long start = offsets.offset()[first];
+            long length = offsets.offset()[last] + offsets.length()[last] - start;
+            if (length <= Integer.MAX_VALUE - 16) {
+                ranges.add(new Fetcher.Range(chunk, start, (int) length));
+            }
+            first = pages.nextSetBit(last + 1);
         }
     }
 }

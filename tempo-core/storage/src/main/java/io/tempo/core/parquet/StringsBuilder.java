@@ -60,6 +60,15 @@ final class StringsBuilder {
         return (long) (1.02 * average * Math.max(soFar, offsets.length - 1));
     }
 
+    /** Copies a string; returns its id here. */
+    int add(ByteStrings source, int id) throws MalformedException {
+        int length = source.length(id);
+        reserve(1, length);
+        System.arraycopy(source.bytes(), source.offset(id), bytes, offsets[size], length);
+        offsets[size + 1] = offsets[size] + length;
+        return size++;
+    }
+
     /** PLAIN: each string behind its length. */
     void plain(ByteSource in, int count) throws MalformedException {
         in.require(4L * count);

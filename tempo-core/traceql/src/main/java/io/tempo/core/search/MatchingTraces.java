@@ -35,6 +35,11 @@ public final class MatchingTraces {
         return new MatchingTraces(QueryPlan.of(query, Dialect.REFERENCE), 0, 0);
     }
 
+    /** Whether the query searches for words, and so reads all attributes. */
+    public boolean readsAllAttributes() {
+        return plan.readsAllAttributes();
+    }
+
     /** Those of them that overlap a window; unix nanoseconds, both included. */
     public MatchingTraces between(long newStartNanos, long newEndNanos) {
         return new MatchingTraces(plan, newStartNanos, newEndNanos);

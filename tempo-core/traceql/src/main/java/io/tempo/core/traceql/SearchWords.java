@@ -196,6 +196,13 @@ public final class SearchWords {
         return source;
     }
 
+    /** Each word by itself. */
+    public List<SearchWords> each() {
+        return split(source).stream()
+                .map(word -> new SearchWords(join(List.of(word)), List.of(word)))
+                .toList();
+    }
+
     /** The number of words. */
     public int count() {
         return words.length;

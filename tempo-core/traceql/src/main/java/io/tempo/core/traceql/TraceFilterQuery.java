@@ -44,28 +44,6 @@ public final class TraceFilterQuery {
         return filter;
     }
 
-    /** Whether a query is one filter whose result for a span depends on no other span. */
-    public static boolean isSpanFilter(Query query) {
-        return query.body() instanceof Pipeline(List<Stage> stages, _)
-                && stages.size() == 1
-                && stages.getFirst() instanceof SpansetFilter filter
-                && !needsOtherSpans(filter.expression());
-    }
-
-    private static boolean needsOtherSpans(FieldExpression expression) {
-        return switch (expression) {
-            case BinaryOperation operation ->
-                    needsOtherSpans(operation.left()) || needsOtherSpans(operation.right());
-            case UnaryOperation operation -> needsOtherSpans(operation.operand());
-            case Exists exists -> needsOtherSpans(exists.operand());
-            case NotExists notExists -> needsOtherSpans(notExists.operand());
-            case IntrinsicField(Intrinsic intrinsic, _) -> needsTrace(intrinsic);
-            case FieldExpression.Attribute attribute -> attribute.parent();
-            case Words words -> words.words().count() > 1;
-            case Literal _ -> false;
-        };
-    }
-
     private static void check(FieldExpression expression) {
         switch (expression) {
             case BinaryOperation operation -> {
@@ -84,7 +62,7 @@ public final class TraceFilterQuery {
                 }
             }
             case Words words -> {
-                if (needsOtherSpans(words)) {
+                if (words.words().count() > 1) {
                     throw invalid(
                             "words() takes only one word or phrase here; join several words()"
                                     + " with &&");
@@ -94,7 +72,7 @@ public final class TraceFilterQuery {
         }
     }
 
-    private static boolean needsTrace(Intrinsic intrinsic) {
+    static boolean needsTrace(Intrinsic intrinsic) {
         return switch (intrinsic) {
             case TRACE_DURATION,
                     ROOT_NAME,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.split.JoinedTable;
 import io.tempo.core.testing.GoldenBlocks;
 import io.tempo.core.testing.RandomTraces;
 import io.tempo.core.testing.TableContents;
@@ -17,6 +18,7 @@ import net.jqwik.api.Property;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 
 /** A trace has the same values whether it is read alone or with its row group. */
 class TraceAloneProperties {
@@ -28,6 +30,12 @@ class TraceAloneProperties {
             assertThat(TableContents.of(table.traceAlone(trace)))
                     .isEqualTo(Map.of(id, all.get(id)));
         }
+        int[] scattered =
+                IntStream.range(0, table.traceCount()).filter(trace -> trace % 3 != 1).toArray();
+        assertThat(all).containsAllEntriesOf(TableContents.of(table.select(scattered)));
+        // Each of the scattered traces is repeated in full.
+        assertThat(TableContents.of(new JoinedTable(List.of(table, table.select(scattered)))))
+                .isEqualTo(all);
     }
 
     @Property(tries = 60)

@@ -15,7 +15,7 @@ import io.tempo.core.testing.TestSpans;
 import io.tempo.core.testing.Traces;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SearchWords;
-import io.tempo.core.traceql.TraceFilterQuery;
+import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.Dialect;
 
@@ -154,8 +154,8 @@ final class WordsTest {
 
     @Test
     void severalWordsDependOnTheOtherSpansOfTheTrace() {
-        assertThat(TraceFilterQuery.isSpanFilter(TraceQl.parse("{ words(`\"a b\"`) }"))).isTrue();
-        assertThat(TraceFilterQuery.isSpanFilter(TraceQl.parse("{ words(`a b`) }"))).isFalse();
+        assertThat(SpanRelations.needsWholeTraces(TraceQl.parse("{ words(`\"a b\"`) }"))).isFalse();
+        assertThat(SpanRelations.needsWholeTraces(TraceQl.parse("{ words(`a b`) }"))).isTrue();
     }
 
     @Test

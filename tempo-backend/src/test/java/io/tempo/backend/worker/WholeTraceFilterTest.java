@@ -11,6 +11,7 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
+import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.LocalObjectStore;
@@ -30,7 +31,7 @@ import java.util.List;
 import java.util.UUID;
 
 /** One trace in four blocks, each with one span of 1 MiB. */
-class RedactionSearchTest {
+class WholeTraceFilterTest {
 
     private static final TraceId TRACE = new TraceId(0, 7);
 
@@ -69,30 +70,27 @@ class RedactionSearchTest {
     }
 
     private List<TraceId> search(String query, long maxBytes) throws IOException {
-        return new RedactionSearch(
-                        store,
-                        selector(query).filter(_ -> List.of()),
-                        blocks.subList(1, 4),
-                        maxBytes)
-                .in(store.open(blocks.getFirst()));
+        TraceSelector traces = selector(query);
+TraceTable part = store.open(blocks.getFirst()).table(0);
+return WholeTraceFilter.of(traces, traces.filter(_ -> List.of()), store, blocks.subList(0, 1), blocks.subList(1, 4), maxBytes).dropped(part).stream().mapToObj(part::traceId).toList();
     }
 
     @Test
     void theWholeTraceDecides() throws IOException {
         assertThat(search("{} | count() < 2", 64 << 20)).isEmpty();
-        assertThat(search("{} | count() < 5", 64 << 20)).containsExactly(TRACE);
+        assertThat(search("{} | count() = 4", 64 << 20)).containsExactly(TRACE);
     }
 
     @Test
     void aTraceThatIsTooLargeIsNotJudgedByOnePart() {
-        assertThatThrownBy(() -> search("{} | count() < 2", 2 << 20))
-                .isInstanceOf(RedactionSearch.TraceTooLargeException.class)
+        assertThatThrownBy(() -> search("{ words(`a b`) }", 2 << 20))
+                .isInstanceOf(IOException.class)
                 .hasMessageContainingAll(TRACE.toHex(), "2 MiB", "-Xmx");
     }
 
     @Test
     void onlyAFilterOfSingleSpansNeedsNoOtherPart() {
-        assertThat(selector("{ span.user = \"ann\" && duration > 1s }").isSpanFilter()).isTrue();
+        assertThat(selector("{ span.user = \"ann\" && duration > 1s }").needsWholeTraces()).isFalse();
         assertThat(
                         List.of(
                                 "{} | count() < 2",
@@ -100,6 +98,6 @@ class RedactionSearchTest {
                                 "{ span:childCount = 0 }",
                                 "{ parent.span.user = nil }",
                                 "{} !> {}"))
-                .noneMatch(query -> selector(query).isSpanFilter());
+                .allMatch(query -> selector(query).needsWholeTraces());
     }
 }

@@ -1,0 +1,60 @@
+package io.tempo.core.split;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.RecentPart;
+import io.tempo.core.storage.blocks.BlockStore;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** A block or a piece of recent data, which may have a part of a trace. Thread-safe. */
+public interface Place {
+    /** Parts of a trace are joined if the times of their places are at most this far apart. */
+    Duration REACH = Duration.ofHours(1);
+
+    /** The times of its spans, in unix nanoseconds. */
+    Bounds times();
+
+    /** In how many runs it lists its ids. */
+    default int runs() throws IOException {
+        return 1;
+    }
+
+    /** Ids of its traces; those of a later run are greater. */
+    TraceIds ids(int run) throws IOException;
+
+    /**
+     * Its parts of some traces, as tables in the order of the ids.
+     *
+     * @return empty if they are too large to be read at once
+     */
+    Optional<List<TraceTable>> parts(TraceIds ids) throws IOException;
+
+    static Place of(BlockStore store, BlockMeta block) {
+        return new BlockPlace(store, block);
+    }
+
+    static Place of(RecentPart part) {
+        return switch (part) {
+            case BlockPart block -> of(block.store(), block.meta());
+            case LivePart live -> new LivePlace(live);
+        };
+    }
+
+    static Bounds timesOf(BlockMeta block) {
+        return new Bounds(block.startNanos(), block.endNanos());
+    }
+
+    /** Whether two time ranges, in unix nanoseconds, are within {@link #REACH}. */
+    static boolean areNear(Bounds a, Bounds b) {
+        return Math.max(0, Math.max(a.min(), b.min())) - REACH.toNanos()
+                <= Math.min(a.max(), b.max());
+    }
+}

@@ -1,0 +1,151 @@
+package io.tempo.core.split;
+
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.storage.Concurrently;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+
+/**
+ * Reads split traces as tables of whole traces. A batch is a range of ids, so a page is read once
+ * for all traces in it. The batches depend only on the data, not on the memory that is free. For
+ * one thread.
+ */
+public final class TraceBatches {
+    /** Heap bytes of a batch with more than one trace, at most. */
+    public static final long MAX_BYTES = 48 << 20;
+
+    /** The traces of which a place has a part. */
+    public record Share(Place place, TraceIds traces) {}
+
+    /** Takes the batches, in the order of their ids. */
+    public interface Visitor {
+        /** Whether it reads all attributes, and not some columns. */
+        boolean needsAttributes();
+
+        /** Chooses traces by their ids and times, before any spans are read. */
+        default IntPredicate wanted(TraceTable traces) {
+            return _ -> true;
+        }
+
+        /** Takes a batch, whose columns need about {@code bytes} of heap. */
+        void visit(JoinedTable traces, long bytes) throws IOException;
+
+        /** Takes a trace that exceeds the limit, and is in no batch. */
+        void tooLarge(TraceId trace) throws IOException;
+    }
+
+    private final List<Share> shares;
+    private final long maxTraceBytes;
+    private final BooleanSupplier cancelled;
+
+    /**
+     * Prepares the batches; reads nothing.
+     *
+     * @param maxTraceBytes heap bytes that a single trace may take
+     */
+    public TraceBatches(List<Share> shares, long maxTraceBytes, BooleanSupplier cancelled) {
+        // Parts are joined in the order of their arrival.
+        this.shares =
+                shares.stream()
+                        .sorted(Comparator.comparingLong(share -> share.place.times().max()))
+                        .toList();
+        this.maxTraceBytes = maxTraceBytes;
+        this.cancelled = cancelled;
+    }
+
+    /** The shares of places, given the traces of each in the same order. */
+    public static List<Share> shares(List<Place> places, List<TraceIds> traces) {
+        return IntStream.range(0, places.size())
+                .mapToObj(i -> new Share(places.get(i), traces.get(i)))
+                .toList();
+    }
+
+    /**
+     * Visits all batches.
+     *
+     * @throws CancellationException once {@code cancelled} is true
+     * @throws IOException if a place cannot be read
+     */
+    public void forEach(Visitor visitor) throws IOException {
+        try {
+            visit(TraceIds.union(shares.stream().map(Share::traces).toList()), visitor);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    private void visit(TraceIds range, Visitor visitor) throws IOException {
+        long pieces = range.isEmpty() ? 0 : visitOrDivide(range, visitor);
+        if (pieces > 0 && range.size() == 1) {
+            visitor.tooLarge(range.get(0));
+            return;
+        }
+        pieces = Math.min(pieces, range.size());
+        for (long i = 0; i < pieces; i++) {
+            visit(
+                    range.slice(
+                            (int) (range.size() * i / pieces),
+                            (int) (range.size() * (i + 1) / pieces)),
+                    visitor);
+        }
+    }
+
+    /** Returns the number of pieces to visit instead; 0 if the range is done. */
+    private long visitOrDivide(TraceIds range, Visitor visitor) throws IOException {
+        if (cancelled.getAsBoolean()) {
+            throw new CancellationException("reading split traces was cancelled");
+        }
+        JoinedTable all = open(range).orElse(null);
+        if (all == null) {
+            return 2;
+        }
+        JoinedTable table = all.where(visitor.wanted(all));
+        long limit = range.size() == 1 ? maxTraceBytes : Math.min(MAX_BYTES, maxTraceBytes);
+        long bytes = table.memoryBytes(visitor.needsAttributes());
+        if (bytes <= limit || range.size() == 1) {
+            // That was an estimate for average traces, and split ones tend to be large.
+            bytes = table.measuredBytes(visitor.needsAttributes());
+        }
+        if (bytes > limit) {
+            // With some room, so that uneven pieces are not divided again.
+            return Math.ceilDiv(bytes + bytes / 4, limit);
+        }
+        if (table.traceCount() > 0) {
+            visitor.visit(table, bytes);
+        }
+        return 0;
+    }
+
+    private Optional<JoinedTable> open(TraceIds range) throws IOException {
+        Map<Integer, Optional<List<TraceTable>>> parts = new ConcurrentSkipListMap<>();
+        Concurrently.forEach(
+                IntStream.range(0, shares.size()).boxed().toList(),
+                JoinedTable.CONCURRENT_PARTS,
+                i -> {
+                    TraceIds ids = shares.get(i).traces.between(range.get(0), range.last());
+                    if (!ids.isEmpty()) {
+                        parts.put(i, shares.get(i).place.parts(ids));
+                    }
+                });
+        if (parts.containsValue(Optional.empty())) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new JoinedTable(
+                        parts.values().stream()
+                                .flatMap(tables -> tables.orElseThrow().stream())
+                                .toList()));
+    }
+}

@@ -1,0 +1,199 @@
+package io.tempo.core.traceql;
+
+import io.tempo.core.traceql.FieldExpression.BinaryOperation;
+import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.FieldExpression.IntrinsicField;
+import io.tempo.core.traceql.FieldExpression.Literal;
+import io.tempo.core.traceql.FieldExpression.UnaryOperation;
+import io.tempo.core.traceql.MetricsExpression.MetricsQuery;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
+import io.tempo.core.traceql.SpansetExpression.WrappedPipeline;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Tells what a validated query can know from a part of a trace. */
+public final class SpanRelations {
+    private SpanRelations() {}
+
+    /** Whether the result for a span depends on other spans of its trace. */
+    public static boolean needsWholeTraces(Query query) {
+        return query.body() instanceof Pipeline pipeline
+                ? relates(pipeline)
+                : metrics(query)
+                        .anyMatch(one -> relates(one.pipeline()) || relates(one.function()));
+    }
+
+    /**
+     * Filters of which each finds a span in some part of every trace that matches, however the
+     * trace is split. Each is a pipeline of one stage. There may be none.
+     */
+    public static List<Pipeline> partFilters(Query query) {
+        List<FieldExpression> required =
+                query.body() instanceof Pipeline pipeline
+                        ? required(pipeline)
+                        : metrics(query)
+                                .map(one -> required(one.pipeline()))
+                                .reduce(SpanRelations::either)
+                                .orElse(List.of());
+        return required.stream()
+                .map(one -> new Pipeline(List.of(new SpansetFilter(one, one.at())), one.at()))
+                .toList();
+    }
+
+    private static Stream<MetricsQuery> metrics(Query query) {
+        return switch (query.body()) {
+            case Pipeline _ -> Stream.of();
+            case MetricsQuery one -> Stream.of(one);
+            case MetricsMath math -> metrics(math.expression());
+        };
+    }
+
+    private static Stream<MetricsQuery> metrics(MetricsExpression expression) {
+        return switch (expression) {
+            case MetricsQuery one -> Stream.of(one);
+            case MetricsExpression.MetricsOperation both ->
+                    Stream.concat(metrics(both.left()), metrics(both.right()));
+            case MetricsExpression.MetricsConstant _ -> Stream.of();
+        };
+    }
+
+    private static boolean relates(MetricsFunction function) {
+        return switch (function) {
+            case MetricsFunction.OverTime over ->
+                    Stream.concat(over.argument().stream(), over.by().stream())
+                            .anyMatch(SpanRelations::relates);
+            case MetricsFunction.Compare compare -> relates(compare.filter());
+        };
+    }
+
+    private static boolean relates(Pipeline pipeline) {
+        return pipeline.stages().stream().anyMatch(SpanRelations::relates);
+    }
+
+    private static boolean relates(Stage stage) {
+        return switch (stage) {
+            case SpansetFilter filter -> relates(filter.expression());
+            case SpansetOperation both ->
+                    both.operator() != SpansetOperator.OR
+                            || relates(both.left())
+                            || relates(both.right());
+            case WrappedPipeline wrapped -> relates(wrapped.pipeline());
+            case Stage.ScalarFilter _ -> true;
+            case Stage.GroupBy by -> relates(by.expression());
+            case Stage.Coalesce _, Stage.Select _ -> false;
+        };
+    }
+
+    private static boolean relates(FieldExpression expression) {
+        return switch (expression) {
+            case BinaryOperation both ->
+                    !isRootTest(both)
+                            && operands(both, both.operator()).stream()
+                                    .anyMatch(SpanRelations::relates);
+            case UnaryOperation unary -> relates(unary.operand());
+            case FieldExpression.Exists exists -> relates(exists.operand());
+            case FieldExpression.NotExists absent -> relates(absent.operand());
+            case IntrinsicField(Intrinsic intrinsic, _) ->
+                    intrinsic != Intrinsic.TRACE_ID && TraceFilterQuery.needsTrace(intrinsic);
+            case FieldExpression.Attribute attribute -> attribute.parent();
+            case FieldExpression.Words words -> words.words().count() > 1;
+            case Literal _ -> false;
+        };
+    }
+
+    /** Only roots have a negative parent number, and a span's own parent id makes it a root. */
+    private static boolean isRootTest(BinaryOperation test) {
+        return test.left() instanceof IntrinsicField(Intrinsic intrinsic, _)
+                && intrinsic == Intrinsic.NESTED_SET_PARENT
+                && test.right() instanceof Literal(Static.IntValue(long number), _)
+                && test.operator().isBoolean()
+                && (number < 0 || (number == 0 && test.operator() == Operator.LESS));
+    }
+
+    /** The operands of a chain. Iterates over the left side, where the parser nests long ones. */
+    private static List<FieldExpression> operands(FieldExpression chain, Operator operator) {
+        List<FieldExpression> operands = new ArrayList<>();
+        FieldExpression rest = chain;
+        while (rest instanceof BinaryOperation next && next.operator() == operator) {
+            operands.add(next.right());
+            rest = next.left();
+        }
+        operands.add(rest);
+        return operands.reversed();
+    }
+
+    private static List<FieldExpression> required(Pipeline pipeline) {
+        return pipeline.stages().stream().flatMap(stage -> required(stage).stream()).toList();
+    }
+
+    private static List<FieldExpression> required(Stage stage) {
+        return switch (stage) {
+            case SpansetFilter filter -> required(filter.expression());
+            case SpansetOperation both when both.operator() == SpansetOperator.OR ->
+                    either(required(both.left()), required(both.right()));
+            case SpansetOperation both
+                    when both.operator().form() == SpansetOperator.Form.NEGATED ->
+                    required(both.right());
+            case SpansetOperation both ->
+                    Stream.concat(required(both.left()).stream(), required(both.right()).stream())
+                            .toList();
+            case WrappedPipeline wrapped -> required(wrapped.pipeline());
+            case Stage.ScalarFilter _, Stage.GroupBy _, Stage.Coalesce _, Stage.Select _ ->
+                    List.of();
+        };
+    }
+
+    private static List<FieldExpression> required(FieldExpression filter) {
+        List<FieldExpression> ofOneSpan = new ArrayList<>();
+        List<FieldExpression> required = new ArrayList<>();
+        for (FieldExpression condition : operands(filter, Operator.AND)) {
+            if (condition instanceof BinaryOperation any && any.operator() == Operator.OR) {
+                operands(any, Operator.OR).stream()
+                        .map(SpanRelations::required)
+                        .reduce(SpanRelations::either)
+                        .ifPresent(required::addAll);
+            } else if (condition instanceof FieldExpression.Words words) {
+                words.words()
+                        .each()
+                        .forEach(word -> required.add(new FieldExpression.Words(word, words.at())));
+            } else if (condition
+                            instanceof BinaryOperation(Operator operator, Field field, Literal _, _)
+                    && operator.isBoolean()
+                    && !operator.isLogical()) {
+                // Only such comparisons cannot fail on spans that the query would not have tested.
+                if (isOfSpan(field) && !relates(condition)) {
+                    ofOneSpan.add(condition);
+                } else if (isOfRoot(field) || !relates(condition)) {
+                    required.add(condition);
+                }
+            }
+        }
+        ofOneSpan.stream()
+                .reduce((a, b) -> new BinaryOperation(Operator.AND, a, b, a.at()))
+                .ifPresent(required::addFirst);
+        return required;
+    }
+
+    /** Conditions on events and links stay apart: whether they share one depends on the query. */
+    private static boolean isOfSpan(Field field) {
+        return !field.text().startsWith(Scope.EVENT.word())
+                && !field.text().startsWith(Scope.LINK.word());
+    }
+
+    /** The part with the root has the same value as the whole trace. */
+    private static boolean isOfRoot(Field field) {
+        return field instanceof IntrinsicField(Intrinsic intrinsic, _)
+                && (intrinsic == Intrinsic.ROOT_NAME || intrinsic == Intrinsic.ROOT_SERVICE_NAME);
+    }
+
+    private static List<FieldExpression> either(List<FieldExpression> a, List<FieldExpression> b) {
+        return a.isEmpty() || b.isEmpty()
+                ? List.of()
+                : List.of(
+                        new BinaryOperation(
+                                Operator.OR, a.getFirst(), b.getFirst(), Position.NONE));
+    }
+}
