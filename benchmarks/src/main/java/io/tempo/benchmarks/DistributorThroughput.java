@@ -6,8 +6,8 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.server.Gate;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.distributor.Distributor;
 import io.tempo.distributor.IngestionLimits;
 import io.tempo.distributor.Receivers;
@@ -67,7 +67,7 @@ public final class DistributorThroughput {
                         new Receivers(
                                 new Distributor(sink, tenant -> NO_LIMITS, config.distributor(), registry),
                                 Gate.open(false),
-                                new MemoryBudget(heap / 8))) {
+                                new MemoryAccount(heap / 8))) {
             while (sink.unreadyReason() != null) {
                 Thread.sleep(50);
             }

@@ -12,8 +12,8 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
+import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.server.Gate;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.Querier;
@@ -202,7 +202,7 @@ final class JobRoundTrip {
                         queue,
                         config.queryFrontend(),
                         Duration.ofMinutes(10),
-                        new MemoryBudget(1L << 30),
+                        new MemoryPool(1L << 31, 1L << 30, new SimpleMeterRegistry()).queries(),
                         new FrontendMetrics(new SimpleMeterRegistry()),
                         Clock.systemUTC());
         QueryApi api =

@@ -9,11 +9,11 @@ import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.overrides.Overrides;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.metricsgen.MetricsGenerator;
 import io.tempo.metricsgen.series.Labels;
 import io.tempo.metricsgen.series.MetricType;
@@ -134,7 +134,7 @@ public final class MetricsGeneratorCost {
                                 config,
                                 overrides,
                                 Optional.empty(),
-                                new MemoryBudget(Runtime.getRuntime().maxMemory() / 2),
+                                new MemoryAccount(Runtime.getRuntime().maxMemory() / 2),
                                 clock,
                                 new SimpleMeterRegistry())) {
             generator.start();

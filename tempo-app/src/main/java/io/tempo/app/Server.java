@@ -59,6 +59,7 @@ final class Server {
                 .addShutdownHook(
                         Thread.ofPlatform().name("shutdown").unstarted(() -> stop(process, companion)));
         StopSignals.areSuccess();
+        process.watchHeap(Server::stalled);
         process.started();
         // A collector of JSON logs reads standard output too, and expects no plain lines.
         boolean json = loaded.config().server().logFormat() == LogFormat.JSON;
@@ -83,6 +84,15 @@ final class Server {
                 // Not exit(): an orderly stop needs memory, and may wait for this thread.
                 Runtime.getRuntime().halt(OUT_OF_MEMORY);
             }
+        }
+    }
+
+    /** A new process serves better, and finds all acknowledged spans in its log or in Kafka. */
+    private static void stalled() {
+        try {
+            log.error("Garbage collection has taken over 90% of the last minute, exiting. Raise -Xmx");
+        } finally {
+            Runtime.getRuntime().halt(OUT_OF_MEMORY);
         }
     }
 

@@ -13,10 +13,10 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.otlp.OtlpJsonWriter;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.server.Access;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
@@ -48,9 +48,9 @@ public final class FileConversion implements HttpService {
 
     private static final MediaType JSON_LINES = MediaType.create("application", "x-ndjson");
 
-    private final MemoryBudget budget;
+    private final MemoryAccount budget;
 
-    private FileConversion(MemoryBudget budget) {
+    private FileConversion(MemoryAccount budget) {
         this.budget = budget;
     }
 
@@ -59,7 +59,7 @@ public final class FileConversion implements HttpService {
      *
      * @param memory for all files and answers at a time
      */
-    public static void register(ServerBuilder server, String apiPrefix, MemoryBudget memory) {
+    public static void register(ServerBuilder server, String apiPrefix, MemoryAccount memory) {
         server.route()
                 .post(apiPrefix + "/api/convert")
                 .maxRequestLength(0)

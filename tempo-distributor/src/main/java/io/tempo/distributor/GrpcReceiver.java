@@ -3,7 +3,7 @@ package io.tempo.distributor;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
-import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.server.RawUnaryGrpcService;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
@@ -20,7 +20,7 @@ final class GrpcReceiver extends RawUnaryGrpcService {
     private final Inlet inlet;
     private final Executor workers;
 
-    GrpcReceiver(Inlet inlet, MemoryBudget budget, int maxMessageLength, Executor workers) {
+    GrpcReceiver(Inlet inlet, MemoryAccount budget, int maxMessageLength, Executor workers) {
         super(budget, maxMessageLength);
         this.inlet = inlet;
         this.workers = workers;

@@ -12,8 +12,8 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
 import io.tempo.core.config.ReceiversConfig;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.server.BodyDecoder;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
@@ -45,13 +45,13 @@ final class HttpReceiver implements HttpService {
     /** One for each format. */
     private final List<Inlet> inlets;
 
-    private final MemoryBudget budget;
+    private final MemoryAccount budget;
     private final Executor workers;
 
     HttpReceiver(
             ReceiverSpec.Http receiver,
             Distributor distributor,
-            MemoryBudget budget,
+            MemoryAccount budget,
             Executor workers) {
         this.config = receiver.server();
         this.formats = receiver.formats();

@@ -7,11 +7,11 @@ import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
 import io.tempo.core.config.ReceiversConfig;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.CrossOrigin;
 import io.tempo.core.server.Gate;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.NotFound;
 import io.tempo.core.server.Servers;
 
@@ -49,7 +49,7 @@ public final class Receivers implements AutoCloseable {
 
     private final Distributor distributor;
     private final Gate gate;
-    private final MemoryBudget budget;
+    private final MemoryAccount budget;
 
     /**
      * Receivers that store nothing until {@link #start}.
@@ -57,7 +57,7 @@ public final class Receivers implements AutoCloseable {
      * @param gate checks requests and finds their tenants
      * @param budget bytes of request bodies held at the same time
      */
-    public Receivers(Distributor distributor, Gate gate, MemoryBudget budget) {
+    public Receivers(Distributor distributor, Gate gate, MemoryAccount budget) {
         this.distributor = distributor;
         this.gate = gate;
         this.budget = budget;

@@ -1,9 +1,9 @@
 package io.tempo.distributor;
 
 import io.tempo.core.config.ReceiversConfig;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.ListenAddress;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.RequestException;
 import io.tempo.distributor.format.OtlpAssembler;
 
@@ -37,7 +37,7 @@ final class UdpReceiver implements AutoCloseable {
     private final ReceiversConfig.Udp config;
     private final TenantId tenant;
     private final Inlet inlet;
-    private final MemoryBudget budget;
+    private final MemoryAccount budget;
     private final DatagramChannel channel;
     private final ExecutorService workers;
     private final Thread reader;
@@ -47,7 +47,7 @@ final class UdpReceiver implements AutoCloseable {
      *
      * @throws IOException naming an address that cannot be used
      */
-    UdpReceiver(ReceiversConfig.Udp config, TenantId tenant, Inlet inlet, MemoryBudget budget)
+    UdpReceiver(ReceiversConfig.Udp config, TenantId tenant, Inlet inlet, MemoryAccount budget)
             throws IOException {
         this.config = config;
         this.tenant = tenant;

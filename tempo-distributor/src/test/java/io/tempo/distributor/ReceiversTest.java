@@ -23,9 +23,9 @@ import io.opentelemetry.sdk.trace.export.SpanExporter;
 import io.tempo.core.config.DistributorConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.PushResult;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Gate;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.testing.Eventually;
 
 import org.junit.jupiter.api.AfterAll;
@@ -82,7 +82,7 @@ class ReceiversTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final RecordingSink sink = new RecordingSink();
-    private final MemoryBudget budget = new MemoryBudget(64 << 20);
+    private final MemoryAccount budget = new MemoryAccount(64 << 20);
     private final HttpClient client = HttpClient.newHttpClient();
     private volatile IngestionLimits limits;
     private final Distributor distributor =
@@ -102,7 +102,7 @@ class ReceiversTest {
         return receivers(multitenancy, budget);
     }
 
-    private Receivers receivers(boolean multitenancy, MemoryBudget memory) throws IOException {
+    private Receivers receivers(boolean multitenancy, MemoryAccount memory) throws IOException {
         Receivers started = new Receivers(distributor, Gate.open(multitenancy), memory);
         started.start(CONFIG.receivers(), multitenancy);
         return started;
@@ -380,7 +380,7 @@ class ReceiversTest {
     void aBodyThatMemoryIsTooSmallForAsksForNoOtherTry() throws Exception {
         byte[] body = Requests.of(100).toByteArray();
         int ampleMemoryPort = httpPort;
-        try (Receivers small = receivers(false, new MemoryBudget(body.length - 1))) {
+        try (Receivers small = receivers(false, new MemoryAccount(body.length - 1))) {
             httpPort = small.port(HTTP);
             var response = post(PROTOBUF, body);
             assertThat(response.statusCode()).isEqualTo(413);

@@ -4,8 +4,8 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.KafkaReceiverConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.server.Gate;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.distributor.format.FlatSpan;
 
 import java.io.IOException;
@@ -16,7 +16,7 @@ final class TestReceivers implements AutoCloseable {
 
     final RecordingSink sink = new RecordingSink();
     final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    final MemoryBudget budget = new MemoryBudget(32 << 20);
+    final MemoryAccount budget = new MemoryAccount(32 << 20);
     final Distributor distributor;
     volatile IngestionLimits limits = new IngestionLimits(1 << 30, 1 << 30, true, 2048, 1);
 

@@ -46,7 +46,7 @@ final class HeadSize {
     }
 
     /** The room for a new head; little if the memory may be needed by others. */
-    ColumnSizes takeRoom(MemoryAccount memory) {
+    ColumnSizes takeRoom(LiveMemory memory) {
         ColumnSizes room = next;
         next = ColumnSizes.SMALL;
         return memory.isNearlyFullWith(room.memoryBytes()) ? ColumnSizes.SMALL : room;

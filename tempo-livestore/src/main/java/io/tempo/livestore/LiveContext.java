@@ -8,4 +8,4 @@ record LiveContext(
         TenantPolicy policy,
         Clock clock,
         LiveStoreMetrics metrics,
-        MemoryAccount memory) {}
+        LiveMemory memory) {}

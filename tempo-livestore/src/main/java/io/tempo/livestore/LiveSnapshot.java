@@ -5,11 +5,10 @@ import io.tempo.core.columns.SpanCopier;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.recent.LivePart;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.ref.WeakReference;
 import java.util.Arrays;
 import java.util.UUID;
@@ -62,18 +61,15 @@ final class LiveSnapshot implements LivePart {
         held = null;
     }
 
-    @Override
-    public boolean isExpired() {
+    boolean isExpired() {
         return held == null;
     }
 
     private SpanColumns columns() {
         SpanColumns columns = held;
         if (columns == null) {
-            String message =
-                    "the recent spans of block %s were evicted before the query had read them"
-                            .formatted(blockId);
-            throw new UncheckedIOException(message, new IOException(message));
+            throw MemoryRefusedException.overloaded(
+                    "ingest needed the memory of recent spans before the query had read them");
         }
         return columns;
     }

@@ -123,7 +123,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                         policy,
                         clock,
                         new LiveStoreMetrics(registry),
-                        new MemoryAccount(settings.memoryLimitBytes()));
+                        new LiveMemory(settings.memoryLimitBytes()));
         this.finishedLogs = new FinishedLogs(seams.walFiles());
         this.tenants =
                 new LiveTenants(
@@ -160,7 +160,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     }
 
     /** The account that a takeover shares with this store. */
-    MemoryAccount memory() {
+    LiveMemory memory() {
         return context.memory();
     }
 

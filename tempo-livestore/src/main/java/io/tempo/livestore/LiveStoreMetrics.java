@@ -120,7 +120,7 @@ final class LiveStoreMetrics {
     }
 
     /** Begins to measure what is not told but asked. */
-    void watch(TaskQueue queue, MemoryAccount memory) {
+    void watch(TaskQueue queue, LiveMemory memory) {
         gauge("tempo_live_store_complete_queue_length", queue::pending);
         gauge("tempo_live_store_memory_bytes", memory::used);
         gauge("tempo_live_store_memory_limit_bytes", memory::limit);

@@ -86,7 +86,7 @@ final class LogTakeover {
 
     // Of the current attempt.
     private SealedLog log;
-    private MemoryAccount memory;
+    private LiveMemory memory;
     private boolean abandoned;
     private final Set<String> lost = ConcurrentHashMap.newKeySet();
 
@@ -173,7 +173,7 @@ final class LogTakeover {
      *
      * @param account is charged for downloads and segments, so that ingestion yields to them
      */
-    Result run(MemoryAccount account) throws IOException {
+    Result run(LiveMemory account) throws IOException {
         boolean isRetry = log != null;
         log = SealedLog.seal(store.objects(), incarnation);
         memory = account;

@@ -62,7 +62,7 @@ public final class SectionStores implements AutoCloseable {
                         new SpanLogPolicy(policy),
                         clock,
                         new LiveStoreMetrics(registry),
-                        new MemoryAccount(settings.memoryLimitBytes()));
+                        new LiveMemory(settings.memoryLimitBytes()));
         context.metrics().watch(tasks, context.memory());
         this.sweeps =
                 new PeriodicTask(

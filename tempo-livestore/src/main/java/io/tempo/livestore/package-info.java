@@ -24,7 +24,7 @@
  *       and S becomes a block only when N's log has been forced to the disk.
  * </ul>
  *
- * <p>Memory: {@code MemoryAccount} counts segments and all else that grows with tenants or local
+ * <p>Memory: {@code LiveMemory} counts segments and all else that grows with tenants or local
  * blocks; {@code Capacity} refuses what has no room; {@code HeadSize} and {@code HeadAge} decide
  * when a head is cut.
  *

@@ -18,7 +18,7 @@ class HeadSizeTest {
     private static final long HEAD_BYTES = 8 << 20;
 
     private final HeadSize size = new HeadSize(Long.MAX_VALUE, HEAD_BYTES);
-    private final MemoryAccount memory = new MemoryAccount(4 * HEAD_BYTES);
+    private final LiveMemory memory = new LiveMemory(4 * HEAD_BYTES);
     private final LoadShape load = new LoadShape(1);
     private long requests;
 

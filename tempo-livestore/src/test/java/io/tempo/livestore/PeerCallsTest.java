@@ -11,6 +11,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 
 import io.tempo.core.config.PeersConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.PushOutcome;
 import io.tempo.core.peers.remote.PeerClient;
@@ -20,7 +21,6 @@ import io.tempo.core.peerspb.PingRequest;
 import io.tempo.core.peerspb.PushPartsRequest;
 import io.tempo.core.peerspb.PushRequest;
 import io.tempo.core.server.GrpcChannels;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestServers;
 import io.tempo.livestore.SimulatedPeers.Instance;
@@ -64,7 +64,7 @@ class PeerCallsTest {
                     calls.add(ctx.path());
                     return hangs ? HttpResponse.streaming() : next.serve(ctx, request);
                 });
-        new PeerServer(instance.peer, new MemoryBudget(8 << 20), PATIENT).register(builder);
+        new PeerServer(instance.peer, new MemoryAccount(8 << 20), PATIENT).register(builder);
         server = builder.build();
         server.start().join();
     }

@@ -7,6 +7,7 @@ import static io.tempo.livestore.LiveStoreKit.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentView;
 
@@ -16,7 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -104,10 +104,9 @@ class RetainedColumnsTest {
 
             assertThat(head(views.getLast()).table().spanCount()).isEqualTo(SPANS);
             LivePart oldest = head(views.getFirst());
-            assertThat(oldest.isExpired()).isTrue();
             assertThatThrownBy(oldest::table)
-                    .isInstanceOf(UncheckedIOException.class)
-                    .hasMessageContaining("were evicted");
+                    .isInstanceOf(MemoryRefusedException.class)
+                    .hasMessageContaining("ingest needed the memory");
             assertEachOnce(kit.everywhere(), keys(pushed.toArray(byte[][]::new)));
         } finally {
             views.forEach(RecentView::close);

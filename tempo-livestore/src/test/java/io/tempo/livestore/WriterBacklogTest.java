@@ -34,7 +34,7 @@ final class WriterBacklogTest {
                         kit.policy,
                         kit.clock,
                         new LiveStoreMetrics(new SimpleMeterRegistry()),
-                        new MemoryAccount(64 << 20));
+                        new LiveMemory(64 << 20));
         FinishedLogs finished = new FinishedLogs(WalFile::create);
         tenant =
                 new LiveTenant(

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.core.config.MetricsGeneratorConfig;
-import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.metricsgen.processor.EdgeCounts;
 import io.tempo.metricsgen.processor.ServiceGraphSettings;
 import io.tempo.metricsgen.processor.UnmatchedService;
@@ -30,7 +30,7 @@ final class GeneratorStatus {
         series = page.putArray("series");
     }
 
-    static ObjectNode of(List<TenantStatus> all, MemoryBudget memory, long refusedSpans) {
+    static ObjectNode of(List<TenantStatus> all, MemoryAccount memory, long refusedSpans) {
         ObjectNode page = JsonNodeFactory.instance.objectNode();
         page.put("memory_bytes", memory.used()).put("max_memory_bytes", memory.limit());
         if (refusedSpans > 0) {

@@ -8,10 +8,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.Limits;
 import io.tempo.core.config.MetricsGeneratorConfig;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.overrides.Overrides;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.StatusPage;
 import io.tempo.core.tasks.Warnings;
 import io.tempo.metricsgen.processor.ProcessorSettings;
@@ -61,7 +61,7 @@ public final class MetricsGenerator implements AutoCloseable {
 
     private final Overrides overrides;
     private final Optional<Sinks> sinks;
-    private final MemoryBudget memory;
+    private final MemoryAccount memory;
     private final Clock clock;
     private final MeterRegistry meters;
     private final Map<TenantId, TenantGenerator> tenants = new ConcurrentHashMap<>();
@@ -104,7 +104,7 @@ public final class MetricsGenerator implements AutoCloseable {
             Config config,
             Overrides overrides,
             Optional<Sinks> sinks,
-            MemoryBudget memory,
+            MemoryAccount memory,
             Clock clock,
             MeterRegistry meters) {
         this.config = config.metricsGenerator();

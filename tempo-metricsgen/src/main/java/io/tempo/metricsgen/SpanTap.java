@@ -3,9 +3,9 @@ package io.tempo.metricsgen;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.SpanSink;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.tasks.Warnings;
 
 import org.slf4j.Logger;
@@ -33,7 +33,7 @@ public final class SpanTap implements SpanSink, AutoCloseable {
 
     private final SpanSink store;
     private final MetricsGenerator generator;
-    private final MemoryBudget memory;
+    private final MemoryAccount memory;
     private final int shareRatio;
     private final Thread thread =
             Thread.ofPlatform().daemon().name("metrics-generator").unstarted(this::run);
@@ -53,7 +53,7 @@ public final class SpanTap implements SpanSink, AutoCloseable {
      * @param memory for the queue, of which one of several tenants gets at most half. An empty
      *     queue takes a request of any size
      */
-    public SpanTap(SpanSink store, MetricsGenerator generator, MemoryBudget memory) {
+    public SpanTap(SpanSink store, MetricsGenerator generator, MemoryAccount memory) {
         this.store = store;
         this.generator = generator;
         this.memory = memory;

@@ -1,8 +1,8 @@
 package io.tempo.metricsgen;
 
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.metricsgen.processor.Processors;
 import io.tempo.metricsgen.processor.SpanCounts;
 import io.tempo.metricsgen.registry.Registry;
@@ -48,7 +48,7 @@ final class TenantGenerator {
     TenantGenerator(
             TenantId tenant,
             RegistrySettings common,
-            MemoryBudget memory,
+            MemoryAccount memory,
             Optional<SampleSink> sink,
             TenantMetrics metrics,
             long nowMillis) {

@@ -11,9 +11,9 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.PushResult;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.metricsgen.processor.SentSpans;
 import io.tempo.metricsgen.series.KeptSeries;
@@ -76,7 +76,7 @@ class MetricsGeneratorTest {
                         config,
                         overrides,
                         Optional.of(this::sink),
-                        new MemoryBudget(1 << 20),
+                        new MemoryAccount(1 << 20),
                         clock,
                         meters);
     }
@@ -496,7 +496,7 @@ class MetricsGeneratorTest {
                             return PushResult.ALL_STORED;
                         },
                         generator,
-                        new MemoryBudget(3L * bytes))) {
+                        new MemoryAccount(3L * bytes))) {
             for (int i = 0; i < 10; i++) {
                 tap.push(SHOP, request().batch());
             }

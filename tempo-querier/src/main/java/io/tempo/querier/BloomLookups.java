@@ -1,10 +1,10 @@
 package io.tempo.querier;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.memory.Purpose;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.Task;
 
 import java.io.IOException;
@@ -14,7 +14,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Asks the bloom filters of a job's blocks with parallel requests. Thread-safe. */
-record BloomLookups(BlockStore store, ScanScheduler scheduler) {
+record BloomLookups(BlockStore store) {
 
     private static final int PARALLEL_READS = 32;
 
@@ -22,7 +22,7 @@ record BloomLookups(BlockStore store, ScanScheduler scheduler) {
     private static final long SHARD_BYTES = 100 << 10;
 
     /** The blocks that may have a trace of the task, or whose filter could not be read. */
-    List<BlockMeta> candidates(List<BlockMeta> blocks, Task.OfTraces<?> task, JobControl control) {
+    List<BlockMeta> candidates(List<BlockMeta> blocks, Task.OfTraces<?> task, RunningJob job) {
         List<TraceId> ids =
                 switch (task) {
                     case Task.FindTraces find -> find.ids();
@@ -31,18 +31,19 @@ record BloomLookups(BlockStore store, ScanScheduler scheduler) {
                 };
         Set<UUID> excluded = ConcurrentHashMap.newKeySet();
         try {
+            job.begin(Purpose.LOOKUP, SHARD_BYTES * Math.min(PARALLEL_READS, blocks.size()));
             Concurrently.forEach(
                     blocks,
                     PARALLEL_READS,
                     block -> {
-                        try (var _ = scheduler.reserve(ids, SHARD_BYTES, control::isCancelled)) {
-                            if (!mayHaveAny(block, ids)) {
-                                excluded.add(block.blockId());
-                            }
+                        if (!job.isCancelled() && !mayHaveAny(block, ids)) {
+                            excluded.add(block.blockId());
                         }
                     });
         } catch (IOException e) {
             // Such a block stays a candidate: the job asks it again, and reports the error.
+        } finally {
+            job.end();
         }
         return blocks.stream().filter(block -> !excluded.contains(block.blockId())).toList();
     }

@@ -7,6 +7,7 @@ import com.github.benmanes.caffeine.cache.Scheduler;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.AttributeColumns;
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.model.TraceId;
 
 import java.time.Duration;
@@ -16,7 +17,7 @@ import java.util.Optional;
 /**
  * Keeps the spans of a large trace between its pages. A trace is one row of a block and can only be
  * decoded whole, so without this cache the cost of a download grows with the square of its size.
- * The garbage collector drops entries before the heap runs out. Thread-safe.
+ * Thread-safe.
  */
 final class DecodedTraces {
 
@@ -48,16 +49,20 @@ final class DecodedTraces {
                     .expireAfterAccess(Duration.ofMinutes(5))
                     .build();
 
-    DecodedTraces(long maxBytes) {
+    DecodedTraces(MemoryPool pool) {
+        long maxBytes = pool.capacity() / 2;
         spans =
                 Caffeine.newBuilder()
                         .maximumWeight(maxBytes)
                         .<Key, SpanColumns>weigher(
                                 (key, columns) -> Math.clamp(bytes(columns), 0, Integer.MAX_VALUE))
-                        .softValues()
                         .expireAfterAccess(IDLE)
                         .scheduler(Scheduler.systemScheduler())
                         .build();
+        pool.addCache(
+                maxBytes,
+                spans.policy().eviction().orElseThrow()::setMaximum,
+                () -> spans.estimatedSize() > 0);
     }
 
     /** The spans that a block has of a trace; null if they are not cached. */

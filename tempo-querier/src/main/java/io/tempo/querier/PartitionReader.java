@@ -35,7 +35,7 @@ public final class PartitionReader {
     private final int processors;
     private final boolean failOnHighLag;
     private final Clock clock;
-    private final TableMemory memory;
+    private final ScanScheduler scheduler;
     private final Counter lagged;
 
     /**
@@ -44,20 +44,20 @@ public final class PartitionReader {
      * @param processors how many jobs are done at a time
      * @param failOnHighLag whether an answer says so if it may lack spans that have been
      *     acknowledged and not read yet
-     * @param memory for the tables of all jobs
+     * @param scheduler of all jobs of the process
      */
     public PartitionReader(
             RecentPartitions recent,
             int processors,
             boolean failOnHighLag,
             Clock clock,
-            TableMemory memory,
+            ScanScheduler scheduler,
             MeterRegistry metrics) {
         this.recent = recent;
         this.processors = processors;
         this.failOnHighLag = failOnHighLag;
         this.clock = clock;
-        this.memory = memory;
+        this.scheduler = scheduler;
         this.lagged =
                 Counter.builder("tempo_live_store_lagged_requests")
                         .description("Responses that may lack spans because of consumer lag")
@@ -85,7 +85,7 @@ public final class PartitionReader {
             throw new IllegalArgumentException("a live-store job must name partitions");
         }
         try (PartitionViews views = PartitionViews.open(recent, job.tenant(), scope)) {
-            JobResult result = run(job, views, control);
+            JobResult result = scheduler.run(job, control, running -> run(job, views, running));
             List<String> unreadable = new ArrayList<>(result.work().unreadable());
             unreadable.addAll(views.missing());
             Duration lag = isTooOld(job.task(), views.lag()) ? views.lag() : Duration.ZERO;
@@ -105,7 +105,7 @@ public final class PartitionReader {
         }
     }
 
-    private JobResult run(Job job, PartitionViews views, JobControl control) {
+    private JobResult run(Job job, PartitionViews views, RunningJob control) {
         return switch (job.task()) {
             case SearchTask search -> {
                 JobResult result = search(job, search, views, control);
@@ -114,11 +114,11 @@ public final class PartitionReader {
             }
             case Task.OfTables<?> tables -> visit(job, tables, views.parts(), control);
             case Task.OfTraces<?> traces ->
-                    TraceRun.of(traces, control, memory, run -> views.parts().forEach(run::visit));
+                    TraceRun.of(traces, control, scheduler, run -> views.parts().forEach(run::visit));
         };
     }
 
-    private JobResult search(Job job, SearchTask search, PartitionViews views, JobControl control) {
+    private JobResult search(Job job, SearchTask search, PartitionViews views, RunningJob control) {
         if (search.since() == 0) {
             return visit(job, search, views.parts(), control);
         }
@@ -127,7 +127,7 @@ public final class PartitionReader {
     }
 
     private JobResult visit(
-            Job job, Task.OfTables<?> task, List<RecentPart> parts, JobControl control) {
+            Job job, Task.OfTables<?> task, List<RecentPart> parts, RunningJob control) {
         List<RecentPart> wanted = new ArrayList<>();
         long bytes = 0;
         for (RecentPart part : parts) {
@@ -142,7 +142,7 @@ public final class PartitionReader {
             throw new SplitJobException(
                     "the partitions have about " + bytes + " bytes to scan", share);
         }
-        return TableRun.of(task, control, memory, run -> wanted.forEach(run::visit));
+        return TableRun.of(task, control, scheduler, run -> wanted.forEach(run::visit));
     }
 
     private static long bytes(RecentPart part) {

@@ -19,8 +19,8 @@ public final class Querier implements JobRunner {
 
     private final BlockStore store;
     private final JobRunner partitions;
-    private final TableMemory memory;
     private final ScanScheduler scheduler;
+    private final boolean inBucket;
 
     /** A querier of a process that has all recent data itself. */
     public Querier(BlockStore store) {
@@ -37,25 +37,20 @@ public final class Querier implements JobRunner {
      * @param partitions does the jobs on partitions of the span log
      */
     public Querier(BlockStore store, JobRunner partitions) {
-        this(store, partitions, TableMemory.ofHeap(), ScanScheduler.UNLIMITED);
+        this(store, partitions, ScanScheduler.standalone(), false);
     }
 
     private Querier(
-            BlockStore store, JobRunner partitions, TableMemory memory, ScanScheduler scheduler) {
+            BlockStore store, JobRunner partitions, ScanScheduler scheduler, boolean inBucket) {
         this.store = store;
         this.partitions = partitions;
-        this.memory = memory;
         this.scheduler = scheduler;
+        this.inBucket = inBucket;
     }
 
-    /** The same with this memory for tables; without, it is half of the heap. */
-    public Querier with(TableMemory tables) {
-        return new Querier(store, partitions, tables, scheduler);
-    }
-
-    /** The same for blocks in a bucket, where it is given more jobs than there are processors. */
-    public Querier with(ScanScheduler scans) {
-        return new Querier(store, partitions, memory, scans);
+    /** The same under the scheduler of a process, with its blocks in a bucket or a folder. */
+    public Querier with(ScanScheduler scans, boolean blocksInBucket) {
+        return new Querier(store, partitions, scans, blocksInBucket);
     }
 
     @Override
@@ -63,27 +58,27 @@ public final class Querier implements JobRunner {
         if (job.scope() instanceof Scope.Partitions) {
             return partitions.run(job, control);
         }
+        return scheduler.run(job, control, running -> runHere(job, running));
+    }
+
+    private JobResult runHere(Job job, RunningJob running) {
         return switch (job.task()) {
-            case Task.OfTables<?> task -> visitTables(task, job.scope(), control);
+            case Task.OfTables<?> task ->
+                    TableRun.of(task, running, scheduler, run -> visit(run, job.scope()));
             case Task.OfTraces<?> task -> {
-                Scope scope = narrowed(job.scope(), task, control);
-                yield TraceRun.of(task, control, memory, run -> visit(run, scope));
+                Scope scope = narrowed(job.scope(), task, running);
+                yield TraceRun.of(task, running, scheduler, run -> visit(run, scope));
             }
         };
     }
 
     /** In a bucket, asking one bloom filter after the other would take a request's time each. */
-    private Scope narrowed(Scope scope, Task.OfTraces<?> task, JobControl control) {
-        if (scheduler == ScanScheduler.UNLIMITED || !(scope instanceof Scope.Places places)) {
+    private Scope narrowed(Scope scope, Task.OfTraces<?> task, RunningJob job) {
+        if (!inBucket || !(scope instanceof Scope.Places places)) {
             return scope;
         }
-        List<BlockMeta> candidates =
-                new BloomLookups(store, scheduler).candidates(places.blocks(), task, control);
+        List<BlockMeta> candidates = new BloomLookups(store).candidates(places.blocks(), task, job);
         return new Scope.Places(places.recent(), candidates);
-    }
-
-    private JobResult visitTables(Task.OfTables<?> task, Scope scope, JobControl control) {
-        return TableRun.of(task, control, memory, scheduler, run -> visit(run, scope));
     }
 
     private void visit(TableRun run, Scope scope) {

@@ -1,132 +1,135 @@
 package io.tempo.querier;
 
-import io.tempo.core.parquet.ReadGate;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import io.tempo.core.memory.MemoryPool;
+import io.tempo.core.memory.MemoryRefusedException;
+import io.tempo.core.memory.MemoryRevokedException;
+import io.tempo.core.memory.QueryAccount;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.Task;
 
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
- * Lets many scans wait for object storage while a few decode. A scan has one of the processors only
- * while it computes, and the bytes that it has requested count against a budget until it ends.
- * Thread-safe.
+ * Gives all jobs of a process their memory and processors, so that many can wait for object storage
+ * while a few decode. Thread-safe.
  */
 public final class ScanScheduler {
-
-    /** For jobs that the number of their threads limits. */
-    static final ScanScheduler UNLIMITED =
-            new ScanScheduler(Integer.MAX_VALUE, () -> Long.MAX_VALUE);
 
     /** Enough to hide 100 ms a request; a store has 256 connections. */
     private static final int MAX_WAITING_SCANS = 128;
 
-    /** A waiting scan also holds a thread and a footer or small file, outside of the budget. */
-    private static final long BYTES_PER_WAITING_SCAN = 256 << 10;
+    /** A metrics query scans a table in parts of about this much heap. */
+    private static final long PART_BYTES = 64 << 20;
 
-    private final FairSemaphore processors;
-    private final FairSemaphore reads;
-    private final long readBytes;
+    private final MemoryPool pool;
+    private final Processors processors;
+    private final DecodedTraces traces;
+    private final long partBytes;
+    private final AtomicLong jobs = new AtomicLong();
 
-    /**
-     * A scheduler with its own budget.
-     *
-     * @param processors scans that compute at a time
-     * @param readBytes the budget for bytes that are requested or fetched, and still needed
-     */
-    ScanScheduler(int processors, LongSupplier readBytes) {
-        this.processors = new FairSemaphore(() -> processors);
-        this.reads = new FairSemaphore(readBytes);
-        this.readBytes = readBytes.getAsLong();
+    /** Of queries of other processes, while they have jobs here. */
+    private final Map<Object, SharedAccount> accounts = new ConcurrentHashMap<>();
+
+    private record SharedAccount(QueryAccount account, int jobs) {}
+
+    /** A scheduler under which so many scans compute at a time. */
+    public ScanScheduler(MemoryPool pool, int processors) {
+        this(pool, processors, PART_BYTES);
     }
 
-    /**
-     * The scheduler of a process. Reads take up to an eighth of the memory for tables, and no more
-     * than half of what its other users leave.
-     */
-    public static ScanScheduler of(int processors, TableMemory memory) {
-        ScanScheduler scheduler =
-                new ScanScheduler(
-                        processors,
-                        () -> Math.min(memory.maxBytes() / 8, memory.availableBytes() / 2));
-        memory.countReads(scheduler.reads::taken);
-        return scheduler;
+    /** Likewise, with another size of the parts of tables. */
+    public ScanScheduler(MemoryPool pool, int processors, long partBytes) {
+        this.pool = pool;
+        this.processors = new Processors(processors);
+        this.partBytes = partBytes;
+        this.traces = new DecodedTraces(pool);
+    }
+
+    /** A scheduler outside of a server: it has half of the heap, and any number of processors. */
+    public static ScanScheduler standalone() {
+        long bytes = Runtime.getRuntime().maxMemory() / 2;
+        return new ScanScheduler(
+                new MemoryPool(bytes, 0, new CompositeMeterRegistry()), Integer.MAX_VALUE);
     }
 
     /** How many scans should be started beyond those that compute, with blocks in a bucket. */
     public int waitingScans() {
-        return Math.clamp(readBytes / BYTES_PER_WAITING_SCAN, 1, MAX_WAITING_SCANS);
+        return Math.clamp(pool.capacity() / 8 / RunningJob.STEP_BYTES, 1, MAX_WAITING_SCANS);
+    }
+
+    DecodedTraces traces() {
+        return traces;
     }
 
     /**
-     * Waits for a processor.
-     *
-     * @param query equal for all jobs of a query
-     * @throws java.util.concurrent.CancellationException if the query was cancelled meanwhile
+     * Into how many parts a table is divided. That must not depend on the load: {@code compare()}
+     * and sampling work on each part.
      */
-    Scan begin(Object query, BooleanSupplier cancelled) {
-        processors.acquire(query, 1, 0, cancelled);
-        return new Scan(query, cancelled);
+    int parts(long tableBytes) {
+        return Math.toIntExact(Math.ceilDiv(tableBytes, partBytes));
     }
 
-    /** Waits until the budget has room for a read that is no part of a scan. */
-    TableMemory.Claim reserve(Object query, long bytes, BooleanSupplier cancelled) {
-        reads.acquire(query, bytes, 0, cancelled);
-        return () -> reads.release(bytes);
+    /**
+     * Runs a job on this thread, from its beginning again if its memory is revoked.
+     *
+     * @throws MemoryRefusedException if its query was ended for lack of memory
+     */
+    JobResult run(Job job, JobControl control, Function<RunningJob, JobResult> work) {
+        Optional<QueryAccount> local = control.account();
+        if (local.isPresent()) {
+            return run(local.get(), control, work);
+        }
+        Object query = queryOf(job);
+        QueryAccount account = accounts.compute(query, (_, known) -> join(known, job)).account;
+        try {
+            return run(account, control, work);
+        } finally {
+            accounts.compute(query, (_, known) -> leave(known));
+        }
     }
 
-    /** The scan of one table. For one thread. */
-    final class Scan implements ReadGate, AutoCloseable {
-
-        private final Object query;
-        private final BooleanSupplier cancelled;
-        private boolean hasProcessor = true;
-        private boolean isDecoding;
-        private long bytes;
-
-        private Scan(Object query, BooleanSupplier cancelled) {
-            this.query = query;
-            this.cancelled = cancelled;
-        }
-
-        /**
-         * The scan has its {@link TableMemory} now, and waits for nothing else any more: scans that
-         * have the processors or the budget may be waiting for that memory.
-         */
-        void beginDecoding() {
-            isDecoding = true;
-        }
-
-        @Override
-        public void beforeRead(long more) {
-            releaseProcessor();
-            if (isDecoding) {
-                reads.overdraw(more);
-            } else {
-                reads.acquire(query, more, bytes, cancelled);
-            }
-            bytes += more;
-        }
-
-        @Override
-        public void afterRead() {
-            if (isDecoding) {
-                processors.overdraw(1);
-            } else {
-                processors.acquire(query, 1, 0, cancelled);
-            }
-            hasProcessor = true;
-        }
-
-        private void releaseProcessor() {
-            if (hasProcessor) {
-                hasProcessor = false;
-                processors.release(1);
+    private JobResult run(
+            QueryAccount query, JobControl control, Function<RunningJob, JobResult> work) {
+        long number = jobs.getAndIncrement();
+        while (true) {
+            try (RunningJob running = new RunningJob(control, query, processors, number)) {
+                return work.apply(running);
+            } catch (MemoryRevokedException e) {
+                // The next attempt waits until the job that needed the memory has it.
+            } catch (CancellationException e) {
+                query.check();
+                throw e;
             }
         }
+    }
 
-        @Override
-        public void close() {
-            releaseProcessor();
-            reads.release(bytes);
+    /** Messages carry no id of their query, but its jobs all ask the same. */
+    private static Object queryOf(Job job) {
+        return job.task() instanceof Task.OfTables<?> task
+                ? List.of(job.tenant(), task.key(), task.startNanos(), task.endNanos())
+                : new Object();
+    }
+
+    private SharedAccount join(SharedAccount known, Job job) {
+        return known == null
+                ? new SharedAccount(pool.queries().open(job.tenant().value()), 1)
+                : new SharedAccount(known.account, known.jobs + 1);
+    }
+
+    private static SharedAccount leave(SharedAccount known) {
+        if (known.jobs > 1) {
+            return new SharedAccount(known.account, known.jobs - 1);
         }
+        known.account.close();
+        return null;
     }
 }

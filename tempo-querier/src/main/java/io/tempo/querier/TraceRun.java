@@ -5,6 +5,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
+import io.tempo.core.memory.Purpose;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TraceCombiner;
 import io.tempo.core.otlp.TraceEncoder;
@@ -14,7 +15,6 @@ import io.tempo.core.recent.RecentPart;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SpanFilter;
@@ -31,19 +31,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** The places that one job asks for traces, one after the other. For one thread. */
 final class TraceRun {
 
-    /** Reserved for a trace that needs several answers: the columns of about 100,000 spans. */
-    private static final long LARGE_TRACE_BYTES = 128 << 20;
-
     private final long began = System.nanoTime();
     private final Task.OfTraces<?> task;
-    private final JobControl control;
+    private final RunningJob job;
     private final DecodedTraces decoded;
     private final List<TracePlace> places = new ArrayList<>();
     private final TraceCombiner spans;
@@ -59,34 +55,19 @@ final class TraceRun {
 
     private final List<Postponed> postponed = new ArrayList<>();
 
-    /**
-     * Asks the places of a job. The size of a trace is known only once it is read, so the first read
-     * reserves no memory and never waits. If memory runs out, it begins again alone.
-     */
+    /** Asks the places of a job. */
     static JobResult of(
-            Task.OfTraces<?> task, JobControl control, TableMemory memory, Consumer<TraceRun> visits) {
-        boolean isLarge =
-                task instanceof Task.ReadTrace read && !read.begin().equals(TraceCombiner.BEGINNING);
-        try (var _ = memory.take(isLarge ? LARGE_TRACE_BYTES : 0, control::isCancelled)) {
-            return once(task, control, memory, visits);
-        } catch (OutOfMemoryError e) {
-            try (var _ = memory.takeAll(control::isCancelled)) {
-                return once(task, control, memory, visits);
-            }
-        }
-    }
-
-    private static JobResult once(Task.OfTraces<?> task, JobControl control, TableMemory memory, Consumer<TraceRun> visits) {
-        TraceRun run = new TraceRun(task, control, memory.traces());
+            Task.OfTraces<?> task, RunningJob job, ScanScheduler scheduler, Consumer<TraceRun> visits) {
+        TraceRun run = new TraceRun(task, job, scheduler.traces());
         visits.accept(run);
         run.visitPostponed();
         return run.result();
     }
 
-    private TraceRun(Task.OfTraces<?> task, JobControl control, DecodedTraces decoded) {
+    private TraceRun(Task.OfTraces<?> task, RunningJob job, DecodedTraces decoded) {
         this.decoded = decoded;
         this.task = task;
-        this.control = control;
+        this.job = job;
         this.spans =
                 switch (task) {
                     case Task.FindTraces _, Task.ReadOutline _ -> new TraceCombiner(0);
@@ -96,7 +77,7 @@ final class TraceRun {
     }
 
     private long maxBytes(Task.ReadTrace read) {
-        long ofMessage = forSpans(control.maxAnswerBytes());
+        long ofMessage = forSpans(job.maxAnswerBytes());
         return read.maxBytes() > 0 ? Math.min(read.maxBytes(), ofMessage) : ofMessage;
     }
 
@@ -162,7 +143,7 @@ final class TraceRun {
                         outline.arrange(Integer.MAX_VALUE);
                         yield outline.from(
                                 read.begin(),
-                                Math.min(read.maxBytes(), forSpans(control.maxAnswerBytes())));
+                                Math.min(read.maxBytes(), forSpans(job.maxAnswerBytes())));
                     }
                 };
         return new JobResult(
@@ -197,10 +178,8 @@ final class TraceRun {
     }
 
     private void look(Look look) {
-        if (control.isCancelled()) {
-            throw new CancellationException("the job was cancelled");
-        }
         try {
+            job.begin(Purpose.LOOKUP, 0);
             switch (task) {
                 case Task.FindTraces find -> {
                     for (TraceId id : find.ids()) {
@@ -218,8 +197,11 @@ final class TraceRun {
                             .ifPresent(part -> outline(part, read.filter()));
                 }
             }
+            job.hold(Answer.Spans.memoryBytes(spans.bytes()) + outline.memoryBytes());
         } catch (IOException | UncheckedIOException e) {
             unreadable.add(e);
+        } finally {
+            job.end();
         }
     }
 
@@ -228,7 +210,7 @@ final class TraceRun {
         TraceLayout layout = TraceLayout.of(part.spans);
         int[] wanted = Arrays.copyOf(layout.spans, layout.spanCount);
         if (filter != SpanFilter.ALL) {
-            BitSet matches = filter.matches(part.spans, control::isCancelled);
+            BitSet matches = filter.matches(part.spans, job::isCancelled);
             wanted = Arrays.stream(wanted).filter(matches::get).toArray();
             isFiltered |= wanted.length < layout.spanCount;
         }
@@ -241,7 +223,7 @@ final class TraceRun {
     }
 
     private void outline(Part part, SpanFilter filter) {
-        outline.add(part.spans, filter.matches(part.spans, control::isCancelled));
+        outline.add(part.spans, filter.matches(part.spans, job::isCancelled));
     }
 
     private static Optional<Part> find(LivePart live, TraceId id, Wanted wanted) {
@@ -256,7 +238,7 @@ final class TraceRun {
         SpanColumns spans =
                 switch (wanted) {
                     case NOTHING -> null;
-                    case BARE_SPANS -> reader.findBareTrace(id);
+                    case BARE_SPANS -> reader.findBareTrace(id, job);
                     case SPANS -> spans(reader, id);
                 };
         return (wanted == Wanted.NOTHING ? reader.contains(id) : spans != null)
@@ -267,7 +249,7 @@ final class TraceRun {
     private SpanColumns spans(BlockReader reader, TraceId id) throws IOException {
         SpanColumns found = decoded.get(reader.meta(), id);
         if (found == null) {
-            found = reader.findTrace(id);
+            found = reader.findTrace(id, job);
             if (found != null && task instanceof Task.ReadTrace read && isPaged(read, found)) {
                 decoded.put(reader.meta(), id, found);
             }

@@ -3,108 +3,191 @@ package io.tempo.querier;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.testing.Eventually;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.core.columns.SpanTable;
+import io.tempo.core.memory.MemoryPool;
+import io.tempo.core.memory.Purpose;
+import io.tempo.core.memory.QueryAccount;
+import io.tempo.core.testing.Seeds;
+import io.tempo.core.testing.TestSpans;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.querier.frontend.FrontendKit;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.TagValuesTask;
+import io.tempo.querier.job.Task;
 
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Phaser;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
-// The names of the constants say what the lambdas are for.
-@SuppressWarnings("UnnecessaryLambda")
 @Timeout(60)
 final class ScanSchedulerTest {
 
-    private static final BooleanSupplier PATIENT = () -> false;
+    private static final long MIB = 1 << 20;
+    private static final JobResult DONE = new JobResult(new Answer.Places(List.of()), JobWork.NONE);
 
-    /** Makes a call that would have to wait fail instead. */
-    private static final BooleanSupplier IMPATIENT = () -> true;
+    private final MemoryPool pool = new MemoryPool(80 * MIB, 0, new SimpleMeterRegistry());
+    private final ScanScheduler scheduler = new ScanScheduler(pool, 1);
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+
+    private record Control(Optional<QueryAccount> account, AtomicBoolean gone)
+            implements JobControl {
+        @Override
+        public boolean isCancelled() {
+            return gone.get();
+        }
+
+        @Override
+        public long floorNanos() {
+            return 0;
+        }
+    }
+
+    @AfterEach
+    void allMemoryIsReleased() {
+        threads.close();
+        assertThat(pool.queries().used()).isZero();
+    }
+
+    private Control query() {
+        return new Control(Optional.of(pool.queries().open("t")), new AtomicBoolean());
+    }
+
+    private Future<JobResult> start(Control query, Consumer<RunningJob> work) {
+        return threads.submit(
+                () ->
+                        scheduler.run(
+                                null,
+                                query,
+                                job -> {
+                                    work.accept(job);
+                                    return DONE;
+                                }));
+    }
 
     @Test
-    void scansThatWaitForTheBucketNeedNoProcessor() {
-        ScanScheduler scheduler = new ScanScheduler(1, () -> 1000);
-        List<ScanScheduler.Scan> scans = new ArrayList<>();
+    void scansThatWaitForTheBucketNeedNoProcessor() throws Exception {
+        Phaser allWait = new Phaser(10);
+        List<Future<JobResult>> scans = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
-            scans.add(scheduler.begin("query", IMPATIENT));
-            scans.getLast().beforeRead(100);
-        }
-        scans.get(0).afterRead();
-        assertThatThrownBy(scans.get(1)::afterRead).isInstanceOf(CancellationException.class);
-        scans.get(0).close();
-        scans.get(2).afterRead();
-    }
-
-    @Test
-    void readsWaitForTheBudgetUntilAScanEnds() {
-        ScanScheduler scheduler = new ScanScheduler(10, () -> 1000);
-        ScanScheduler.Scan first = scheduler.begin("query", IMPATIENT);
-        first.beforeRead(5000);
-        first.afterRead();
-        try (ScanScheduler.Scan second = scheduler.begin("query", IMPATIENT)) {
-            assertThatThrownBy(() -> second.beforeRead(1))
-                    .isInstanceOf(CancellationException.class);
-        }
-        first.close();
-        scheduler.begin("query", IMPATIENT).beforeRead(1000);
-    }
-
-    @Test
-    void aScanThatDecodesNeverWaits() {
-        ScanScheduler scheduler = new ScanScheduler(1, () -> 1000);
-        ScanScheduler.Scan decoding = scheduler.begin("query", IMPATIENT);
-        decoding.beginDecoding();
-        decoding.beforeRead(5000);
-        ScanScheduler.Scan other = scheduler.begin("query", IMPATIENT);
-        decoding.afterRead();
-        other.close();
-        assertThatThrownBy(() -> scheduler.begin("query", IMPATIENT))
-                .as("the processor is taken again")
-                .isInstanceOf(CancellationException.class);
-    }
-
-    @Test
-    void aShortQueryDoesNotWaitForAllJobsOfALongOne() throws Exception {
-        FairSemaphore processors = new FairSemaphore(() -> 1);
-        processors.acquire("long", 1, 0, PATIENT);
-        List<String> served = new CopyOnWriteArrayList<>();
-        List<Thread> jobs = new ArrayList<>();
-        for (String job : List.of("long 1", "long 2", "long 3", "short 1")) {
-            jobs.add(
-                    Thread.startVirtualThread(
-                            () -> {
-                                processors.acquire(job.substring(0, 4), 1, 0, PATIENT);
-                                served.add(job);
-                                processors.release(1);
+            scans.add(
+                    start(
+                            query(),
+                            job -> {
+                                job.begin(Purpose.FETCH, 0);
+                                job.beforeRead(100);
+                                allWait.arriveAndAwaitAdvance();
+                                job.afterRead();
                             }));
-            Eventually.until("the job waits", () -> processors.waiting() == jobs.size());
         }
-        processors.release(1);
-        for (Thread job : jobs) {
-            job.join();
+        for (Future<JobResult> scan : scans) {
+            assertThat(scan.get()).isEqualTo(DONE);
         }
-        assertThat(served).containsExactly("long 1", "short 1", "long 2", "long 3");
     }
 
     @Test
-    void holdersThatAllNeedMoreDoNotDeadlock() throws Exception {
-        FairSemaphore bytes = new FairSemaphore(() -> 100);
-        bytes.acquire("a", 50, 0, PATIENT);
-        bytes.acquire("b", 50, 0, PATIENT);
-        Thread first =
-                Thread.startVirtualThread(
-                        () -> {
-                            bytes.acquire("a", 50, 50, PATIENT);
-                            bytes.release(100);
+    void aLongScanLetsAShortQueryPassAndStopsWhenItsClientHasGone() throws Exception {
+        Control slow = query();
+        CountDownLatch computes = new CountDownLatch(1);
+        Future<JobResult> endless =
+                start(
+                        slow,
+                        job -> {
+                            job.begin(Purpose.SCAN, 0);
+                            computes.countDown();
+                            while (true) {
+                                job.beforeDecode(0);
+                            }
                         });
-        Eventually.until("the first waits", () -> bytes.waiting() == 1);
-        bytes.acquire("b", 50, 50, PATIENT);
-        first.join();
-        bytes.release(100);
-        bytes.acquire("c", 100, 0, IMPATIENT);
-        assertThat(bytes.waiting()).isZero();
+        computes.await();
+
+        assertThat(start(query(), job -> job.begin(Purpose.SCAN, 0)).get()).isEqualTo(DONE);
+
+        slow.gone.set(true);
+        assertThatThrownBy(endless::get).hasCauseInstanceOf(CancellationException.class);
+    }
+
+    @Test
+    void jobsThatFitOnlyAloneAllFinishWithinThePool() throws Exception {
+        Random random = new Random(Seeds.ofRun());
+        Control query = query();
+        List<Future<JobResult>> jobs = new ArrayList<>();
+        for (int i = 0; i < 60; i++) {
+            int megabytes = random.nextInt(1, 80);
+            jobs.add(
+                    start(
+                            query,
+                            job -> {
+                                job.begin(Purpose.SCAN, 0);
+                                for (int read = 0; read < megabytes; read++) {
+                                    job.beforeRead(MIB);
+                                    job.afterRead();
+                                }
+                            }));
+        }
+        for (Future<JobResult> job : jobs) {
+            assertThat(job.get()).isEqualTo(DONE);
+        }
+        assertThat(query.account.orElseThrow().peakBytes()).isBetween(40 * MIB, 80 * MIB);
+    }
+
+    @Test
+    void whatJobsOfEveryKindCollectIsCounted() {
+        SeriesTask series = FrontendKit.series("{ } | count_over_time() by (trace:id)");
+        TestSpans spans = new TestSpans();
+        for (int trace = 1; trace <= 10_000; trace++) {
+            spans.begin(trace, 1, 0).name("span " + trace).time(series.startNanos() + 1, 1).end();
+        }
+        SpanTable table = new SpanTable(spans.columns());
+        TagValuesTask names =
+                new TagValuesTask(
+                        TraceQl.parseAttribute("name"),
+                        SpanFilter.ALL,
+                        0,
+                        0,
+                        series.startNanos(),
+                        series.endNanos());
+
+        for (Task.OfTables<?> task :
+                List.of(
+                        series,
+                        new SearchTask(
+                                new SearchTask.Question.TraceQlQuery("{ }"),
+                                new SearchTask.Limits(
+                                        series.startNanos(),
+                                        series.endNanos(),
+                                        10_000,
+                                        1,
+                                        1 << 30)),
+                        names)) {
+            Control query = query();
+            JobResult result =
+                    scheduler.run(
+                            null,
+                            query,
+                            job -> TableRun.of(task, job, scheduler, run -> run.scan(_ -> table)));
+
+            assertThat(result.answer().memoryBytes())
+                    .isBetween(MIB, query.account.orElseThrow().peakBytes());
+        }
     }
 }

@@ -14,7 +14,9 @@ import io.tempo.core.testing.Traces;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LargeTraces;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.Job;
 import io.tempo.querier.job.PatientControl;
+import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.Task;
 
@@ -31,7 +33,7 @@ final class TraceRunTest {
     private static final int SPANS = 400;
     private static final TraceId TRACE = LargeTraces.id(0);
 
-    private final TableMemory memory = new TableMemory(1 << 26, () -> 0);
+    private final ScanScheduler scheduler = ScanScheduler.standalone();
     private FrontendKit kit;
     private List<BlockMeta> blocks;
 
@@ -53,21 +55,26 @@ final class TraceRunTest {
 
     private Answer.Spans read(Span begin, long maxBytes) {
         return (Answer.Spans)
-                TraceRun.of(
-                                new Task.ReadTrace(TRACE, SpanFilter.ALL, begin, maxBytes),
-                                new PatientControl(),
-                                memory,
-                                run -> blocks.forEach(meta -> run.visit(kit.store, meta)))
+                new Querier(kit.store)
+                        .with(scheduler, false)
+                        .run(
+                                new Job(
+                                        TenantId.SINGLE_TENANT,
+                                        new Task.ReadTrace(TRACE, SpanFilter.ALL, begin, maxBytes),
+                                        new Scope.Places(List.of(), blocks)),
+                                new PatientControl())
                         .answer();
     }
 
     @Test
     void allPagesShareOneDecoding() {
         Answer.Spans page = read(TraceCombiner.BEGINNING, 50_000);
-        SpanColumns decoded = memory.traces().get(blocks.getFirst(), TRACE);
+        SpanColumns decoded = scheduler.traces().get(blocks.getFirst(), TRACE);
         TracesData.Builder whole = page.spans().toBuilder();
         while (page.next().isPresent()) {
-            assertThat(memory.traces().get(blocks.getFirst(), TRACE)).isNotNull().isSameAs(decoded);
+            assertThat(scheduler.traces().get(blocks.getFirst(), TRACE))
+                    .isNotNull()
+                    .isSameAs(decoded);
             page = read(page.next().orElseThrow(), 50_000);
             whole.mergeFrom(page.spans());
         }
@@ -89,17 +96,17 @@ final class TraceRunTest {
                 blocks.stream().filter(meta -> meta.blockId().equals(id)).findAny().orElseThrow();
 
         Answer.Spans page = read(TraceCombiner.BEGINNING, 50_000);
-        memory.traces().release(lateBlock, TRACE);
+        scheduler.traces().release(lateBlock, TRACE);
         TracesData.Builder whole = page.spans().toBuilder();
         page = read(page.next().orElseThrow(), 50_000);
         whole.mergeFrom(page.spans());
-        assertThat(memory.traces().get(lateBlock, TRACE)).isNull();
+        assertThat(scheduler.traces().get(lateBlock, TRACE)).isNull();
         while (page.next().isPresent()) {
             page = read(page.next().orElseThrow(), 50_000);
             whole.mergeFrom(page.spans());
         }
 
-        assertThat(memory.traces().get(early, TRACE)).isNull();
+        assertThat(scheduler.traces().get(early, TRACE)).isNull();
         TraceCombiner distinct = new TraceCombiner(0);
         distinct.add(whole.build());
         assertThat(LargeTraces.sorted(distinct.result()))
@@ -110,6 +117,6 @@ final class TraceRunTest {
     @Test
     void aTraceThatFitsOneAnswerIsNotKept() {
         assertThat(read(TraceCombiner.BEGINNING, 1 << 20).next()).isEmpty();
-        assertThat(memory.traces().get(blocks.getFirst(), TRACE)).isNull();
+        assertThat(scheduler.traces().get(blocks.getFirst(), TRACE)).isNull();
     }
 }

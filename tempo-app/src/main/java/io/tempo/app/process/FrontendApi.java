@@ -44,7 +44,7 @@ final class FrontendApi {
                         queue,
                         config.queryFrontend(),
                         readable,
-                        shell.memory().budget(MemoryShare.ANSWERS),
+                        shell.memory().pool().queries(),
                         metrics,
                         shell.clock());
         QueryApi api =
@@ -60,7 +60,7 @@ final class FrontendApi {
                         new QueriesInProgress(config.server().gracefulShutdownTimeout()));
         String prefix = config.httpApiPrefix() + "/api/";
         api.register(shell.http(), config.httpApiPrefix());
-        FileConversion.register(shell.http(), config.httpApiPrefix(), shell.memory().budget(MemoryShare.ANSWERS));
+        FileConversion.register(shell.http(), config.httpApiPrefix(), frontend.answerBudget());
         queries.watch(shell.http(), prefix);
         shell.http().decoratorUnder(prefix, CrossOrigin.forQueries(config.queryFrontend().cors()));
         WebUi.register(

@@ -29,7 +29,7 @@ final class GeneratorPart {
         generator.distinguishBy(instanceSuffix);
         return shell.intake(
                 "metrics-generator-input",
-                new SpanTap(store, generator, shell.memory().budget(MemoryShare.GENERATOR_INPUT)));
+                new SpanTap(store, generator, shell.memory().account(MemoryShare.GENERATOR_INPUT)));
     }
 
     /**
@@ -53,7 +53,7 @@ final class GeneratorPart {
                         shell.config(),
                         overrides,
                         sinks,
-                        shell.memory().budget(MemoryShare.SERIES),
+                        shell.memory().account(MemoryShare.SERIES),
                         shell.clock(),
                         shell.metrics());
         shell.intake("metrics-generator", generator);

@@ -10,9 +10,9 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.tempo.core.auth.Identity;
 import io.tempo.core.config.DistributorConfig;
 import io.tempo.core.ingest.SpanSink;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.AdminRoutes;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.Requester;
 import io.tempo.core.server.StatusPage;
 import io.tempo.distributor.Distributor;
@@ -76,7 +76,7 @@ final class Intake {
      */
     void start(SpanSink sink, IntSupplier distributors) throws IOException {
         DistributorConfig config = shell.config().distributor();
-        MemoryBudget bodies = shell.memory().budget(MemoryShare.REQUEST_BODIES);
+        MemoryAccount bodies = shell.memory().account(MemoryShare.REQUEST_BODIES);
         long memory = bodies.limit();
         long forwarded = config.forwarders().isEmpty() ? 0 : bodies.setAside(memory / FORWARDED_ONE_IN);
         Forwarders forwarders =
@@ -91,7 +91,7 @@ final class Intake {
         }
         DistributorConfig.CostAttribution costs = config.usage().costAttribution();
         if (costs.enabled()) {
-            MemoryBudget series = new MemoryBudget(bodies.setAside(memory / USAGE_ONE_IN));
+            MemoryAccount series = new MemoryAccount(bodies.setAside(memory / USAGE_ONE_IN));
             usage =
                     new UsageTracker(
                             forwarders,

@@ -45,10 +45,10 @@ final class LiveStoreProcess implements Composition {
                                 jobs,
                                 config.liveStore().failOnHighLag(),
                                 shell.clock(),
-                                shell.memory().tables(),
+                                shell.scans(),
                                 shell.metrics()),
                         new LiveStoreServer.Settings(
-                                jobs,
+                                jobs * Queriers.JOBS_PER_PROCESSOR,
                                 jobs * WAITING_PER_JOB,
                                 config.server().grpcServerMaxRecvMsgSize(),
                                 config.server().grpcServerMaxSendMsgSize()));

@@ -14,10 +14,8 @@ enum MemoryShare {
     SERIES,
     /** Stored spans that the metrics-generator has yet to see. */
     GENERATOR_INPUT,
-    /** Columns that scans have decoded, together with the live ones. */
-    TABLES,
-    /** An index job. It runs instead of a merge, in the part of the heap for writing blocks. */
-    INDEXING,
+    /** The job of a backend-worker: a merge, an index, or the search of a redaction. */
+    BACKEND,
     /** Footers of blocks. */
     READER_CACHE,
     /** Bloom filters of blocks. */
@@ -39,8 +37,7 @@ enum MemoryShare {
                         // Thousands of tenants need room for series more than for a cache.
                         case SERIES -> multitenant ? 1.0 / 5 : 1.0 / 12;
                         case COLUMN_CACHE -> multitenant ? 1.0 / 12 : 1.0 / 8;
-                        case TABLES -> 5.0 / 8;
-                        case INDEXING -> 1.0 / 12;
+                        case BACKEND -> 1.0 / 6;
                         case INDEX_CACHE -> 1.0 / 16;
                         case GENERATOR_INPUT, READER_CACHE, BLOOM_CACHE, RESULT_CACHE -> 1.0 / 32;
                     };
@@ -48,7 +45,6 @@ enum MemoryShare {
             case LIVE_STORE ->
                     switch (this) {
                         case LIVE_COLUMNS -> 1.0 / 2;
-                        case TABLES -> 5.0 / 8;
                         case ANSWERS, COLUMN_CACHE -> 1.0 / 8;
                         case READER_CACHE, BLOOM_CACHE -> 1.0 / 64;
                         default -> 0;
@@ -62,7 +58,6 @@ enum MemoryShare {
                     };
             case QUERIER ->
                     switch (this) {
-                        case TABLES -> 1.0 / 2;
                         case COLUMN_CACHE -> 1.0 / 4;
                         case ANSWERS -> 1.0 / 8;
                         case READER_CACHE, BLOOM_CACHE, INDEX_CACHE -> 1.0 / 16;
@@ -72,7 +67,7 @@ enum MemoryShare {
             case BLOCK_BUILDER, BACKEND_SCHEDULER, BACKEND_WORKER ->
                     switch (this) {
                         case READER_CACHE, BLOOM_CACHE, INDEX_CACHE -> 1.0 / 32;
-                        case INDEXING -> target == Target.BACKEND_WORKER ? 1.0 / 4 : 0;
+                        case BACKEND -> target == Target.BACKEND_WORKER ? 1.0 / 2 : 0;
                         default -> 0;
                     };
         };

@@ -30,7 +30,6 @@ import io.tempo.livestore.PeerLiveStore;
 import io.tempo.livestore.kafka.AdvertisedAddress;
 import io.tempo.querier.PartitionReader;
 import io.tempo.querier.Querier;
-import io.tempo.querier.TableMemory;
 import io.tempo.querier.frontend.FrontendMetrics;
 import io.tempo.querier.frontend.JobQueue;
 import io.tempo.querier.frontend.RecentSource;
@@ -130,7 +129,7 @@ final class PeerParts implements RecentParts {
         shell.grpc(
                 new PeerServer(
                                 peer,
-                                shell.memory().budget(MemoryShare.REQUEST_BODIES),
+                                shell.memory().account(MemoryShare.REQUEST_BODIES),
                                 times.patience())
                         ::register);
         shell.page(PeersPage.of(peer, client));
@@ -160,15 +159,14 @@ final class PeerParts implements RecentParts {
         Config config = shell.config();
         shell.memory()
                 .countLiveColumns(() -> store.liveStore().map(LiveStore::memoryBytes).orElse(0L));
-        TableMemory tables = shell.memory().tables();
         PartitionReader own =
                 new PartitionReader(
-                        store, PROCESSORS, false, shell.clock(), tables, shell.metrics());
+                        store, PROCESSORS, false, shell.clock(), shell.scans(), shell.metrics());
         LiveStoreServer server =
                 new LiveStoreServer(
                         own,
                         new LiveStoreServer.Settings(
-                                PROCESSORS,
+                                PROCESSORS * Queriers.JOBS_PER_PROCESSOR,
                                 PROCESSORS * QUEUED_JOBS,
                                 config.server().grpcServerMaxRecvMsgSize(),
                                 config.server().grpcServerMaxSendMsgSize()));
@@ -176,8 +174,7 @@ final class PeerParts implements RecentParts {
 
         FrontendMetrics metrics = new FrontendMetrics(shell.metrics());
         JobQueue queue = new JobQueue(config.queryFrontend().maxOutstandingPerTenant(), metrics);
-        Querier querier =
-                new Querier(backend.store(), new PeerJobs(peer::roster, client, own)).with(tables);
+        Querier querier = new Querier(backend.store(), new PeerJobs(peer::roster, client, own));
         Queriers queriers = spread(Queriers.of(shell, querier, PROCESSORS), server);
         shell.serving("querier", queriers.start(queue, WAITING_JOBS));
         shell.serving("job-queue", queue);

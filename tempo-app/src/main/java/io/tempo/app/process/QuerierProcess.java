@@ -26,9 +26,7 @@ final class QuerierProcess implements Composition {
                 shell.serving(
                         "live-store-client",
                         LiveStoreClient.open(config, owners, shell.internalToken()));
-        Querier querier =
-                new Querier(StoredBlocks.openWithoutList(shell), liveStores)
-                        .with(shell.memory().tables());
+        Querier querier = new Querier(StoredBlocks.openWithoutList(shell), liveStores);
         RingMetrics.bind(owners, shell.metrics());
         PartitionPages pages = shell.partitionPages();
         shell.page(pages.owners(owners));

@@ -2,7 +2,6 @@ package io.tempo.app.process;
 
 import io.tempo.core.config.StorageBackend;
 import io.tempo.querier.Querier;
-import io.tempo.querier.ScanScheduler;
 import io.tempo.querier.frontend.JobQueue;
 import io.tempo.querier.frontend.LocalWorkers;
 import io.tempo.querier.job.JobRunner;
@@ -17,18 +16,15 @@ import io.tempo.querier.job.JobRunner;
  */
 record Queriers(JobRunner runner, int scans, int waitingScans) {
 
-    /** Look-ups of traces in a bucket mostly wait, but each may decode a large trace. */
-    private static final int LOOK_UPS_PER_PROCESSOR = 3;
+    /** More jobs than processors are taken, so that lookups of traces do not wait for scans. */
+    static final int JOBS_PER_PROCESSOR = 4;
 
     static Queriers of(Shell shell, Querier querier, int processors) {
-        if (shell.config().storage().trace().backend() == StorageBackend.LOCAL) {
-            return new Queriers(new MeasuredJobs(querier, shell), processors, 0);
-        }
-        ScanScheduler scheduler = ScanScheduler.of(processors, shell.memory().tables());
+        boolean inBucket = shell.config().storage().trace().backend() != StorageBackend.LOCAL;
         return new Queriers(
-                new MeasuredJobs(querier.with(scheduler), shell),
+                new MeasuredJobs(querier.with(shell.scans(), inBucket), shell),
                 processors,
-                scheduler.waitingScans());
+                inBucket ? shell.scans().waitingScans() : 0);
     }
 
     /**
@@ -37,7 +33,7 @@ record Queriers(JobRunner runner, int scans, int waitingScans) {
      * @param otherJobs threads for jobs that wait for other processes
      */
     LocalWorkers start(JobQueue queue, int otherJobs) {
-        int width = waitingScans == 0 ? scans : LOOK_UPS_PER_PROCESSOR * scans;
+        int width = JOBS_PER_PROCESSOR * scans;
         return new LocalWorkers(queue, runner, width + otherJobs, scans, waitingScans);
     }
 }

@@ -17,6 +17,7 @@ import io.tempo.app.status.StatusPages;
 import io.tempo.app.status.TenantLabelLimit;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.metrics.GoRuntimeMetrics;
@@ -28,6 +29,7 @@ import io.tempo.core.server.Readiness;
 import io.tempo.core.server.RequestDurations;
 import io.tempo.core.server.StatusPage;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.querier.ScanScheduler;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,7 +58,7 @@ final class Shell implements AutoCloseable {
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final RequestDurations requests = new RequestDurations(metrics);
     private final Readiness readiness = new Readiness();
-    private final HeapBudgets memory;
+    private final ProcessMemory memory;
     private final Parts parts = new Parts();
     private final List<StatusPage> pages = new ArrayList<>();
     private final CompletableFuture<String> failure = new CompletableFuture<>();
@@ -68,6 +70,7 @@ final class Shell implements AutoCloseable {
     private final Startup startup;
     private boolean listening;
     private IndexStore indexes;
+    private ScanScheduler scans;
 
     /**
      * A shell without parts.
@@ -81,7 +84,7 @@ final class Shell implements AutoCloseable {
         int labelledTenants = TenantLabelLimit.forHeap(heap);
         // Filters must be added before the first meter.
         TenantLabelLimit.install(metrics, labelledTenants);
-        memory = new HeapBudgets(config.target(), config.multitenancyEnabled(), heap, metrics);
+        memory = new ProcessMemory(config.target(), config.multitenancyEnabled(), metrics);
         Security security = new Security(config, clock, metrics);
         gate = security.gate();
         try {
@@ -152,8 +155,20 @@ final class Shell implements AutoCloseable {
         return indexes;
     }
 
-    HeapBudgets memory() {
+    ProcessMemory memory() {
         return memory;
+    }
+
+    /** The scheduler of all jobs that run in this process. */
+    ScanScheduler scans() {
+        if (scans == null) {
+            int processors = Runtime.getRuntime().availableProcessors();
+            if (config().target() == Target.QUERIER) {
+                processors = Math.min(processors, config().querier().maxConcurrentQueries());
+            }
+            scans = new ScanScheduler(memory.pool(), processors);
+        }
+        return scans;
     }
 
     TenantSettings tenants() {

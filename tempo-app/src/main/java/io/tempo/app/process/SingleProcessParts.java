@@ -32,7 +32,7 @@ final class SingleProcessParts implements RecentParts {
         JobQueue queue =
                 new JobQueue(shell.config().queryFrontend().maxOutstandingPerTenant(), metrics);
         shell.memory().countLiveColumns(liveStore::memoryBytes);
-        Querier querier = new Querier(backend.store()).with(shell.memory().tables());
+        Querier querier = new Querier(backend.store());
         int processors = Runtime.getRuntime().availableProcessors();
         shell.serving("querier", Queriers.of(shell, querier, processors).start(queue, 0));
         shell.serving("job-queue", queue);

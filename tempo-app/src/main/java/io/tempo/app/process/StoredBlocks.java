@@ -20,7 +20,7 @@ final class StoredBlocks {
 
     /** Opens the configured place. */
     static BlockStore open(Shell shell) throws IOException {
-        HeapBudgets memory = shell.memory();
+        ProcessMemory memory = shell.memory();
         BlockStore store =
                 new BlockStore(
                         ObjectStores.open(shell.config().storage().trace(), shell.metrics()),

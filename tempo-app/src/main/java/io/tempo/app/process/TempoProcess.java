@@ -97,6 +97,15 @@ public final class TempoProcess implements AutoCloseable {
                 (System.nanoTime() - beganNanos) / 1_000_000);
     }
 
+    /**
+     * Makes queries and caches give way when the JVM's heap is nearly full.
+     *
+     * @param onStall runs when the JVM has spent a minute almost only in garbage collection
+     */
+    public void watchHeap(Runnable onStall) {
+        shell.memory().watchHeap(onStall);
+    }
+
     /** The addresses that it listens on, one a line. */
     public List<String> addresses() {
         return Addresses.of(shell.config(), this).lines(shell.config().target());

@@ -4,8 +4,8 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.server.Access;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.RawUnaryGrpcService;
 import io.tempo.core.server.Readiness;
 import io.tempo.core.server.RequestBody;
@@ -23,7 +23,7 @@ public final class GrpcHealth extends RawUnaryGrpcService {
     private final Readiness readiness;
 
     private GrpcHealth(Readiness readiness) {
-        super(new MemoryBudget(1 << 20), MAX_MESSAGE);
+        super(new MemoryAccount(1 << 20), MAX_MESSAGE);
         this.readiness = readiness;
     }
 

@@ -6,8 +6,8 @@ import io.tempo.backend.job.JobKind;
 import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.tasks.PeriodicTask;
-import io.tempo.core.tasks.Warnings;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,13 +51,12 @@ public final class BackendWorker implements AutoCloseable {
     private final String name;
     private final BlockRewriter rewriter;
     private final BlockIndexer indexer;
-    private final JobMemory memory;
+    private final MemoryAccount memory;
     private final BackoffConfig pauses;
     private final BackoffConfig retries;
     private final Duration timeToFinish;
     private final DoubleSupplier others;
     private final CountDownLatch stopping = new CountDownLatch(1);
-    private final Warnings warnings = new Warnings(BackendWorker.class);
     private final Thread thread;
     private final PeriodicTask heartbeats;
 
@@ -82,7 +81,7 @@ public final class BackendWorker implements AutoCloseable {
             String name,
             BlockRewriter rewriter,
             BlockIndexer indexer,
-            JobMemory memory,
+            MemoryAccount memory,
             BackoffConfig pauses,
             BackoffConfig retries,
             Duration timeToFinish,
@@ -200,19 +199,10 @@ public final class BackendWorker implements AutoCloseable {
             if ((indexes || job.operation() instanceof BlockJob.Merge) && !letOthersGoFirst(job)) {
                 return new BlockJobResult.Returned();
             }
-            if (indexes && memory.reserve(indexer.heapBytes()) < indexer.heapBytes()) {
-                // An index that is made with less memory would lack parts for good.
-                warnings.warn(
-                        JobKind.INDEX,
-                        "Indexing is postponed until {} MiB of the heap are free; queries scan"
-                                + " the blocks meanwhile",
-                        indexer.heapBytes() >> 20);
-                pause(pauses.after(1));
-                return new BlockJobResult.Returned();
-            }
+            memory.set(indexes ? indexer.heapBytes() : 0);
             return indexes ? indexer.run(job, jobs) : rewriter.run(job);
         } finally {
-            memory.reserve(0);
+            memory.set(0);
             synchronized (this) {
                 current = null;
                 Thread.interrupted(); // clears an interrupt that arrived after the job

@@ -14,6 +14,7 @@ import io.tempo.core.block.merge.DamagedInputException;
 import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.block.merge.OversizedTrace;
 import io.tempo.core.config.BlockConfig;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
@@ -52,7 +53,7 @@ public final class BlockRewriter {
     private final BlockStore store;
     private final BlockConfig config;
     private final Function<TenantId, List<DedicatedColumn>> dedicatedColumns;
-    private final JobMemory memory;
+    private final MemoryAccount memory;
     private final Clock clock;
     private final WorkerMetrics metrics;
 
@@ -66,7 +67,7 @@ public final class BlockRewriter {
             BlockStore store,
             BlockConfig config,
             Function<TenantId, List<DedicatedColumn>> dedicatedColumns,
-            JobMemory memory,
+            MemoryAccount memory,
             Clock clock,
             MeterRegistry registry) {
         this.store = store;
@@ -139,7 +140,7 @@ public final class BlockRewriter {
             return filter(job, traces);
         }
         // Counted only: the limit of a trace must not depend on the load.
-        memory.reserve(ASSEMBLED_BYTES);
+        memory.set(ASSEMBLED_BYTES);
         return WholeTraceFilter.of(
                 traces, filter(job, traces), store, job.inputs(), others, ASSEMBLED_BYTES);
     }
@@ -163,7 +164,7 @@ public final class BlockRewriter {
                                     OversizedTrace.MAX_BYTES >> 20));
         }
         BlockMerger.Merged merged =
-                new BlockMerger(spec(job), filter, store::create, memory::reserve).merge(inputs);
+                new BlockMerger(spec(job), filter, store::create, memory::set).merge(inputs);
         metrics.rewritten(job, merged);
         return new BlockJobResult.Rewritten(merged.meta());
     }

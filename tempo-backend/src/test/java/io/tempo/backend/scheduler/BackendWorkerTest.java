@@ -86,13 +86,12 @@ class BackendWorkerTest {
     }
 
     @Test
-    void mergesWithLittleMemoryButIndexesOnlyWithEnough() throws IOException {
+    void mergesAndIndexesWithinItsShareOfMemory() throws IOException {
         Instant old = world.clock.instant().minus(Duration.ofDays(2));
         world.block(old, 1);
         world.block(old, 11);
         server.turn();
-        server.freeBytes = 1 << 20;
-        AtomicInteger returned = new AtomicInteger();
+        server.memory.setAside(server.memory.limit() - (1 << 20));
         JobSource scheduler =
                 new Passing() {
                     @Override
@@ -100,27 +99,17 @@ class BackendWorkerTest {
                         server.turn();
                         return server.scheduler.nextIndexJob(worker);
                     }
-
-                    @Override
-                    public boolean report(UUID job, BlockJobResult result) throws IOException {
-                        returned.addAndGet(result instanceof BlockJobResult.Returned ? 1 : 0);
-                        return super.report(job, result);
-                    }
                 };
         try (BackendWorker worker = worker(scheduler, Duration.ZERO)) {
             worker.start();
-            Eventually.until("the index job is put off", () -> returned.get() > 1);
-            assertThat(world.live()).hasSize(1);
-            assertThat(server.indexes.survey(Simulation.TENANT).entries()).isEmpty();
-
-            server.freeBytes = Long.MAX_VALUE;
             Eventually.passes(
                     "the block is indexed",
                     () ->
                             assertThat(server.indexes.survey(Simulation.TENANT).entries())
                                     .hasSize(1));
         }
-        assertThat(server.reservedBytes).isZero();
+        assertThat(world.live()).hasSize(1);
+        assertThat(server.memory.used()).isZero();
     }
 
     @Test

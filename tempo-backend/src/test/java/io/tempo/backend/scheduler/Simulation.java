@@ -14,7 +14,6 @@ import io.tempo.backend.scheduler.state.SchedulerSettings;
 import io.tempo.backend.scheduler.state.Time;
 import io.tempo.backend.worker.BlockIndexer;
 import io.tempo.backend.worker.BlockRewriter;
-import io.tempo.backend.worker.JobMemory;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSpec;
@@ -26,6 +25,7 @@ import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.NoSuchObjectException;
@@ -112,9 +112,7 @@ final class Simulation {
         final BlockListPoller poller =
                 new BlockListPoller(
                         store, list, TestBlocks.DEFAULT_POLLING, t -> true, clock, metrics);
-        volatile long freeBytes = Long.MAX_VALUE;
-        volatile long reservedBytes;
-        final JobMemory memory = wanted -> reservedBytes = Math.min(wanted, freeBytes);
+        final MemoryAccount memory = new MemoryAccount(1L << 30);
         final BlockRewriter rewriter =
                 new BlockRewriter(
                         store,

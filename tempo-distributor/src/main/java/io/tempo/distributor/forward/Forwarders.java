@@ -13,9 +13,9 @@ import io.tempo.core.config.ForwarderConfig;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.SpanSink;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.tasks.Warnings;
 
 import java.io.IOException;
@@ -49,7 +49,7 @@ public final class Forwarders implements SpanSink, AutoCloseable {
     /** An empty queue takes about 1 kB, so all of them take less than 1% of the heap. */
     private static final long MAX_QUEUES = Runtime.getRuntime().maxMemory() >> 17;
 
-    private record Target(Forwarder forwarder, MemoryBudget budget) {}
+    private record Target(Forwarder forwarder, MemoryAccount budget) {}
 
     private record QueueKey(TenantId tenant, String forwarder) {}
 
@@ -103,7 +103,7 @@ public final class Forwarders implements SpanSink, AutoCloseable {
         for (Forwarder forwarder : create(configs)) {
             targets.put(
                     forwarder.name(),
-                    new Target(forwarder, new MemoryBudget(memoryBytes / configs.size())));
+                    new Target(forwarder, new MemoryAccount(memoryBytes / configs.size())));
         }
     }
 

@@ -3,6 +3,7 @@ package io.tempo.distributor.usage;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.otlp.AttributeKeys;
@@ -10,7 +11,6 @@ import io.tempo.core.otlp.AttributeValue;
 import io.tempo.core.otlp.KeyedAttributes;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.SpanFields;
-import io.tempo.core.server.MemoryBudget;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -52,7 +52,7 @@ final class TenantUsage {
     private final AttributeKeys keys;
     private final List<Dimension> dimensions = new ArrayList<>();
     private final List<String> labels = new ArrayList<>();
-    private final MemoryBudget memory;
+    private final MemoryAccount memory;
     private final Map<List<String>, Series> series = new HashMap<>();
 
     /**
@@ -60,7 +60,7 @@ final class TenantUsage {
      *
      * @param configured labels by attribute; an empty label is named after its attribute
      */
-    TenantUsage(Map<String, String> configured, MemoryBudget memory) {
+    TenantUsage(Map<String, String> configured, MemoryAccount memory) {
         this.configured = configured;
         this.memory = memory;
         keys = new AttributeKeys(configured.keySet().stream().map(TenantUsage::unscoped).toList());

@@ -11,9 +11,9 @@ import io.tempo.core.config.Limits;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.SpanSink;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.server.MemoryBudget;
 
 import java.time.InstantSource;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,7 +35,7 @@ public final class UsageTracker implements SpanSink {
     private final SpanSink sink;
     private final DistributorConfig.CostAttribution config;
     private final Function<TenantId, Limits.CostAttribution> limits;
-    private final MemoryBudget memory;
+    private final MemoryAccount memory;
     private final InstantSource clock;
     private final MeterRegistry metrics;
     private final ConcurrentHashMap<TenantId, TenantUsage> tenants = new ConcurrentHashMap<>();
@@ -50,7 +50,7 @@ public final class UsageTracker implements SpanSink {
             SpanSink sink,
             DistributorConfig.CostAttribution config,
             Function<TenantId, Limits.CostAttribution> limits,
-            MemoryBudget memory,
+            MemoryAccount memory,
             InstantSource clock,
             MeterRegistry metrics) {
         this.sink = sink;

@@ -14,9 +14,9 @@ import io.tempo.core.config.DistributorConfig;
 import io.tempo.core.config.Limits;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpScanner;
-import io.tempo.core.server.MemoryBudget;
 
 import org.junit.jupiter.api.Test;
 
@@ -32,7 +32,7 @@ final class UsageTrackerTest {
     private Instant now = Instant.EPOCH;
     private Limits.CostAttribution limits;
     private boolean refusing;
-    private final MemoryBudget memory = new MemoryBudget(2000);
+    private final MemoryAccount memory = new MemoryAccount(2000);
     private final UsageTracker tracker =
             new UsageTracker(
                     (_, _) -> {

@@ -1,7 +1,7 @@
 package io.tempo.metricsgen.registry;
 
 import io.tempo.core.columns.Utf8;
-import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.metricsgen.series.ClassicNames;
 import io.tempo.metricsgen.series.SampleSink;
 import io.tempo.metricsgen.series.SymbolTable;
@@ -55,7 +55,7 @@ public final class Registry implements AutoCloseable {
     private final BitSet reservedNames = new BitSet();
 
     private final RegistrySettings settings;
-    private final MemoryBudget memory;
+    private final MemoryAccount memory;
     private final SeriesLabels labels;
     private final int[] overflowLabels;
     private final LabelLimiter labelLimiter;
@@ -102,7 +102,7 @@ public final class Registry implements AutoCloseable {
      * @param memory for the series of all tenants
      * @param nowMillis unix milliseconds
      */
-    public Registry(RegistrySettings settings, MemoryBudget memory, long nowMillis) {
+    public Registry(RegistrySettings settings, MemoryAccount memory, long nowMillis) {
         this.settings = settings;
         this.memory = memory;
         this.startMillis = nowMillis;

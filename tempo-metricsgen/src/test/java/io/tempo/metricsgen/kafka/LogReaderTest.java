@@ -8,9 +8,9 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 import io.tempo.metricsgen.MetricsGenerator;
@@ -77,7 +77,7 @@ class LogReaderTest {
                             config,
                             Overrides.of(config.overrides().defaults()),
                             Optional.empty(),
-                            new MemoryBudget(1 << 20),
+                            new MemoryAccount(1 << 20),
                             kafka.clock(),
                             meters);
             reader =

@@ -2,7 +2,7 @@ package io.tempo.metricsgen.processor;
 
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
-import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.RegistrySettings;
 import io.tempo.metricsgen.series.KeptSeries;
@@ -16,7 +16,7 @@ final class ProcessorRun {
     private final Registry registry =
             new Registry(
                     new RegistrySettings(Map.of(), 900_000, 1024, 2048, false),
-                    new MemoryBudget(1L << 30),
+                    new MemoryAccount(1L << 30),
                     SentSpans.NOW);
     private final KeptSeries kept = new KeptSeries();
     final Processors processors;

@@ -3,7 +3,7 @@ package io.tempo.metricsgen.registry;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.tempo.core.server.MemoryBudget;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.metricsgen.series.KeptSeries;
 import io.tempo.metricsgen.series.NativeHistogram;
 
@@ -32,7 +32,7 @@ class RegistryProperties {
     @Property(tries = 100)
     void seriesHaveWhatWasAddedSinceTheyBegan(@ForAll long seed) {
         Random random = new Random(seed);
-        MemoryBudget memory = new MemoryBudget(Long.MAX_VALUE / 2);
+        MemoryAccount memory = new MemoryAccount(Long.MAX_VALUE / 2);
         Registry registry =
                 new Registry(
                         new RegistrySettings(Map.of(), STALE_MILLIS, 1024, 0, false), memory, 1000);

@@ -2,8 +2,8 @@ package io.tempo.metricsgen.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.metricsgen.series.KeptSeries;
 import io.tempo.metricsgen.series.SeriesExemplar;
 
@@ -20,7 +20,7 @@ class RegistryTest {
     private static final HistogramSettings CLASSIC =
             new HistogramSettings(List.of(0.1, 1.0, 10.0), true, Optional.empty());
 
-    private final MemoryBudget memory = new MemoryBudget(1 << 20);
+    private final MemoryAccount memory = new MemoryAccount(1 << 20);
     private final Registry registry =
             new Registry(
                     new RegistrySettings(Map.of("zone", "a"), 60_000, 1024, 16, false),

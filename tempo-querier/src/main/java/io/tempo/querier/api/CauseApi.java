@@ -5,10 +5,10 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.search.TraceDetails;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
@@ -30,7 +30,7 @@ final class CauseApi {
 
     private final TraceApi traces;
     private final int maxBodyBytes;
-    private final MemoryBudget bodies;
+    private final MemoryAccount bodies;
 
     /**
      * The endpoints.
@@ -38,7 +38,7 @@ final class CauseApi {
      * @param bodies the budget for answers, which sent traces share
      * @param maxTraceBytes the encoded size of the largest trace that can be decoded
      */
-    CauseApi(TraceApi traces, MemoryBudget bodies, long maxTraceBytes) {
+    CauseApi(TraceApi traces, MemoryAccount bodies, long maxTraceBytes) {
         this.traces = traces;
         this.maxBodyBytes = (int) Math.min(maxTraceBytes, MAX_BODY_BYTES);
         this.bodies = bodies;

@@ -3,6 +3,7 @@ package io.tempo.querier.api;
 import com.linecorp.armeria.common.HttpStatus;
 
 import io.grpc.Status;
+import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
@@ -10,7 +11,6 @@ import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.querier.frontend.LostJobException;
 import io.tempo.querier.frontend.QueryTimeoutException;
 import io.tempo.querier.frontend.QueueFullException;
-import io.tempo.querier.job.JobRunner;
 
 import java.util.concurrent.CancellationException;
 
@@ -32,12 +32,10 @@ record Failure(HttpStatus status, Status.Code code, String message) {
             case TraceQlEvaluationException e -> bad("the query failed: " + e.getMessage());
             case AnswerTooLargeException e -> tooLarge(e.getMessage());
             case SeriesLimitException e -> tooLarge(e.getMessage());
-            case OutOfMemoryError e -> tooLarge(JobRunner.TOO_LITTLE_MEMORY);
-            case QueueFullException e ->
-                    new Failure(
-                            HttpStatus.TOO_MANY_REQUESTS,
-                            Status.Code.RESOURCE_EXHAUSTED,
-                            e.getMessage());
+            case OutOfMemoryError e -> of(MemoryRefusedException.tooLarge());
+            case MemoryRefusedException e ->
+                    e.isRetryable() ? tooMany(e.getMessage()) : tooLarge(e.getMessage());
+            case QueueFullException e -> tooMany(e.getMessage());
             case QueryTimeoutException e ->
                     new Failure(
                             HttpStatus.SERVICE_UNAVAILABLE,
@@ -65,6 +63,10 @@ record Failure(HttpStatus status, Status.Code code, String message) {
     private static Failure tooLarge(String message) {
         return new Failure(
                 HttpStatus.UNPROCESSABLE_ENTITY, Status.Code.RESOURCE_EXHAUSTED, message);
+    }
+
+    private static Failure tooMany(String message) {
+        return new Failure(HttpStatus.TOO_MANY_REQUESTS, Status.Code.RESOURCE_EXHAUSTED, message);
     }
 
     private static Failure cancelled() {

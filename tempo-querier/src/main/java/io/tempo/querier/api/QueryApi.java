@@ -20,7 +20,10 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** The public query API over HTTP. */
@@ -28,8 +31,27 @@ public final class QueryApi implements AutoCloseable {
 
     private static final int MIN_BYTES_TO_COMPRESS = 1024;
 
+    private static final int MAX_PLATFORM_THREADS = 128;
+
+    /**
+     * Merging and encoding an answer can take seconds. On a virtual thread that would keep a carrier
+     * from ingest, so only the excess of a flood, which mostly waits, runs on those.
+     */
     private final ExecutorService threads =
-            Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("api-", 0).factory());
+            new ThreadPoolExecutor(
+                    0,
+                    MAX_PLATFORM_THREADS,
+                    1,
+                    TimeUnit.MINUTES,
+                    new SynchronousQueue<>(),
+                    Thread.ofPlatform().daemon().name("api-", 0).factory(),
+                    (request, pool) -> {
+                        if (pool.isShutdown()) {
+                            throw new RejectedExecutionException("the query API has stopped");
+                        }
+                        Thread.ofVirtual().name("api").start(request);
+                    });
+
     private final ApiHandler handler;
     private final TraceApi traces;
     private final SearchApi search;

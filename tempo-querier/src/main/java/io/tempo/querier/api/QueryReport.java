@@ -5,12 +5,12 @@ import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.querier.frontend.Explanation;
-import io.tempo.querier.frontend.IndexUse;
-import io.tempo.querier.frontend.PlannedJob;
 import io.tempo.querier.frontend.QueryContext;
 import io.tempo.querier.frontend.QueryWork;
 import io.tempo.querier.frontend.Sources;
+import io.tempo.querier.frontend.index.IndexUse;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
 
@@ -47,6 +47,7 @@ final class QueryReport implements Explanation {
     private Optional<IndexUse> indexUse = Optional.empty();
     private QueryWork work;
     private long queuedNanos;
+    private long peakMemoryBytes;
     private long elapsedNanos;
 
     /** Data that the window leaves out. */
@@ -277,6 +278,7 @@ final class QueryReport implements Explanation {
     public synchronized void ended(QueryContext query, QueryWork whole) {
         work = whole;
         queuedNanos = query.queuedNanos();
+        peakMemoryBytes = query.peakMemoryBytes();
         elapsedNanos = query.elapsedNanos();
     }
 
@@ -319,6 +321,10 @@ final class QueryReport implements Explanation {
     /** How long the query waited for a querier. */
     synchronized long queuedNanos() {
         return queuedNanos;
+    }
+
+    synchronized long peakMemoryBytes() {
+        return peakMemoryBytes;
     }
 
     synchronized long elapsedNanos() {

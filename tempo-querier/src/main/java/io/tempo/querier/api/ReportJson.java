@@ -2,10 +2,10 @@ package io.tempo.querier.api;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tempo.core.json.Json;
-import io.tempo.querier.frontend.IndexUse;
 
+import io.tempo.core.json.Json;
 import io.tempo.querier.frontend.QueryWork;
+import io.tempo.querier.frontend.index.IndexUse;
 import io.tempo.querier.job.JobWork;
 
 import java.util.List;
@@ -118,6 +118,7 @@ final class ReportJson {
         node.put("completedJobs", work.completedJobs());
         node.put("cachedJobs", report.cachedJobs());
         work(node, work.work());
+        node.put("peakMemoryBytes", report.peakMemoryBytes());
         node.put("queueMilliseconds", report.queuedNanos() / NANOS_PER_MILLI);
         node.put("querierMilliseconds", work.work().nanos() / NANOS_PER_MILLI);
         node.put("milliseconds", report.elapsedNanos() / NANOS_PER_MILLI);

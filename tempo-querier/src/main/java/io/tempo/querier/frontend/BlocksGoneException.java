@@ -3,10 +3,7 @@ package io.tempo.querier.frontend;
 import java.util.Set;
 import java.util.UUID;
 
-/**
- * Blocks appear to have been deleted before a query read them; or, if it names none, recent spans
- * were evicted from memory.
- */
+/** Blocks appear to have been deleted before a query read them. */
 final class BlocksGoneException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

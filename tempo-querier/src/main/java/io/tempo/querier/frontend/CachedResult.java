@@ -15,8 +15,6 @@ import java.util.Optional;
 /** The result of a job, and for which tasks with the same key it holds. Immutable. */
 final class CachedResult {
 
-    private static final int TEXT_OVERHEAD_BYTES = 80;
-
     private final long startNanos;
     private final long endNanos;
     private final Optional<Bounds> starts;
@@ -76,11 +74,6 @@ final class CachedResult {
         return floorNanos;
     }
 
-    /** What the answer covers; it takes no bytes and no time. */
-    JobWork work() {
-        return work;
-    }
-
     /** The result for a task that it {@linkplain #holdsFor holds for}. */
     JobResult resultFor(Task<?> task) {
         Answer answer =
@@ -98,18 +91,7 @@ final class CachedResult {
     long memoryBytes() {
         return switch (content) {
             case EncodedSeries series -> series.bytes.length;
-            case Shared(Answer.Names names) ->
-                    names.names().values().stream()
-                            .flatMap(List::stream)
-                            .mapToLong(CachedResult::bytes)
-                            .sum();
-            case Shared(Answer.Values values) ->
-                    values.values().stream().mapToLong(value -> bytes(value.value())).sum();
             case Shared shared -> shared.answer.memoryBytes();
         };
-    }
-
-    private static long bytes(String text) {
-        return TEXT_OVERHEAD_BYTES + (long) Character.BYTES * text.length();
     }
 }

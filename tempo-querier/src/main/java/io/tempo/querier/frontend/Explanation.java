@@ -1,6 +1,8 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.querier.frontend.index.IndexUse;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.PlannedJob;
 
 import java.util.List;
 

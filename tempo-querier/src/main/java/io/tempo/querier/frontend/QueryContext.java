@@ -22,6 +22,7 @@ public final class QueryContext {
     private final long beganNanos = System.nanoTime();
     private final long timeoutNanos;
     private final AtomicLong firstJobNanos = new AtomicLong(-1);
+    private final AtomicLong peakBytes = new AtomicLong();
 
     /** Kinds of queries, as metrics name them. */
     public enum Operation {
@@ -80,6 +81,15 @@ public final class QueryContext {
     public long queuedNanos() {
         long first = firstJobNanos.get();
         return first < 0 ? elapsedNanos() : first;
+    }
+
+    void usedMemory(long bytes) {
+        peakBytes.accumulateAndGet(bytes, Math::max);
+    }
+
+    /** The most heap that the query has reserved in this process; known when it has ended. */
+    public long peakMemoryBytes() {
+        return peakBytes.get();
     }
 
     public long elapsedNanos() {

@@ -49,7 +49,7 @@ final class QueryJournal {
         if (query.elapsedNanos() > slow.toNanos()) {
             log.warn(
                     "slow query: op={} tenant={} seconds={} queued_seconds={} querier_seconds={} jobs={} "
-                            + "completed={} blocks={} bytes={} spans={} {} query={}",
+                            + "completed={} blocks={} bytes={} spans={} peak_memory_bytes={} {} query={}",
                     query.operation().name().toLowerCase(Locale.ROOT),
                     query.tenantName(),
                     seconds(query.elapsedNanos()),
@@ -60,6 +60,7 @@ final class QueryJournal {
                     work.blocks(),
                     work.work().bytes(),
                     work.work().spans(),
+                    query.peakMemoryBytes(),
                     failure == null ? "answered" : "failed=\"" + failure.getMessage() + '"',
                     text(query.text()));
         }

@@ -1,289 +1,185 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.core.memory.MemoryRefusedException;
+import io.tempo.core.memory.Purpose;
+import io.tempo.core.memory.QueryAccount;
+import io.tempo.core.memory.Reservation;
 import io.tempo.core.search.AnswerTooLargeException;
+import io.tempo.querier.frontend.ResultBuffer.Position;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SplitJobException;
 
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
- * The jobs of one query on their way: handed out in order to queriers that ask for them, done again
- * where that may help, and their results merged by the thread that waits for the answer. A job that
- * partitions share is done again as one for each, so that none suffers from the trouble of another;
- * if it is only too large, as so many as its live-store asks for.
+ * Hands the jobs of one query to queriers, and their results to the thread that waits for the
+ * answer.
  *
- * <p>The lock guards the fields; the queue is only called without it. Thread-safe; {@link #await}
- * is for one thread.
+ * <p><b>A job runs</b>, in the order of the plan, when all of these hold:
+ *
+ * <ol>
+ *   <li>the {@link RampUp} has released it, and the {@link Merger} still needs it;
+ *   <li>fewer than {@link Plan#concurrency} jobs are under way, and a querier has a free slot;
+ *   <li>the memory pool has room for a result like the largest so far, or the merger waits for this
+ *       very job.
+ * </ol>
+ *
+ * <p><b>A job runs again</b>, before new ones and under rules 2 and 3, when:
+ *
+ * <ul>
+ *   <li>its querier was lost or found data unreadable: on another querier, up to {@link
+ *       Plan#attempts} times in all;
+ *   <li>its querier returned it, or its result was larger than the room for it: any number of times;
+ *   <li>it is too large for the partitions that share it: as several smaller jobs.
+ * </ul>
+ *
+ * <p>Any other failure ends the run. This object's lock guards the fields; the queue is only called
+ * without it. Thread-safe; {@link #await} is for one thread.
  */
 final class QueryRun implements JobQueue.Source {
-
-    /** Results that may wait to be merged; queriers get no new jobs of the query beyond. */
-    private static final int MAX_UNMERGED = 64;
-
-    /** And the memory that they may take, about; one result may always wait. */
-    private static final long MAX_UNMERGED_BYTES = 32 << 20;
-
-    /** Smaller results wait without taking memory for answers. */
-    private static final long MIN_COUNTED_BYTES = 16 << 10;
-
-    /** A querier may have this many jobs of a query however large their results are. */
-    private static final int LEAST_JOBS_PER_QUERIER = 8;
 
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** Without results, progress is reported this often: users see it, and proxies keep waiting. */
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private volatile Plan plan;
     private final JobQueue queue;
     private final QueryContext query;
-    private final ResultCache cache;
-    private final AnswerMemory memory;
-    private final Predicate<UUID> incomplete;
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Condition changed = lock.newCondition();
-
-    private final ArrayDeque<Attempt> again = new ArrayDeque<>();
-    private final PriorityQueue<Attempt> finished =
-            new PriorityQueue<>(Comparator.comparing(attempt -> attempt.position));
-
-    /** For each job of the plan, how many {@link PlannedJob#pieces} are still to be merged. */
-    private final int[] pending;
-
+    private final QueryAccount account;
+    private final ResultBuffer results;
+    private final Set<Attempt> underWay = new HashSet<>();
+    private final SortedMap<Position, Attempt> again = new TreeMap<>();
     private final SortedSet<String> unreadable = new TreeSet<>();
+
+    /** Null once the run is over: late jobs must not keep recent data or the answer in memory. */
+    private volatile Plan plan;
+
+    private volatile boolean stopped;
+    private Throwable failure;
+
+    /** The first job of the plan that has not been handed out. */
     private int next;
-    private int nextInOrder;
-    private long unmergedBytes;
+
+    /** Its attempt, if it is known to need one; otherwise null. */
+    private Attempt upcoming;
+
+    /** Jobs may be handed out up to before this one. */
+    private int released;
+
+    private long largestResultBytes;
     private int jobs;
     private int completed;
     private int retried;
     private JobWork work = JobWork.NONE;
-    private Throwable failure;
-    private final Set<Attempt> underWay = new HashSet<>();
-    private volatile boolean stopped;
-
-    /** Jobs that may be handed out: up to this one. */
-    private int released;
-
-    /** The last job of the plan that the cache was asked for. */
-    private int askedCache = -1;
-
-    /** Those of {@link #finished} that are from the cache, and take no memory of their own. */
-    private int unmergedHits;
-
-    /** Merged hits of a search that were computed with a floor, and lack what ranks below it. */
-    private final List<Attempt> pruned = new ArrayList<>();
-
-    /** Memory of the largest result so far. */
-    private long largestBytes;
 
     /**
      * What to do.
      *
      * @param jobs in the order in which to hand them out
-     * @param needed asked when a job's turn comes; if not, it is left out
-     * @param merge takes jobs, or those that they were split into, with their results; in the order
-     *     of the jobs if {@code inOrder}
-     * @param floorNanos see {@link JobControl#floorNanos}
+     * @param finished the result of a job that needs no querier
      * @param concurrency jobs at a time
      * @param attempts how often a job is tried that finds data unreadable or loses its querier
+     * @param incomplete blocks without which the answer has to do if they lack objects
      */
     record Plan(
             List<PlannedJob> jobs,
-            Predicate<PlannedJob> needed,
-            BiConsumer<PlannedJob, JobResult> merge,
-            boolean inOrder,
-            LongSupplier floorNanos,
+            Merger merger,
+            Function<PlannedJob, Optional<Supplier<JobResult>>> finished,
             int concurrency,
             int attempts,
-            RampUp rampUp) {
+            Predicate<UUID> incomplete) {}
 
-        /** Nothing to do. */
-        private static final Plan OVER =
-                new Plan(List.of(), job -> false, (job, result) -> {}, false, () -> 0, 0, 0);
+    /** How far a run is. */
+    record Progress(int jobs, int completedJobs, JobWork work) {}
 
-        /** All jobs begin as soon as there is room. */
-        Plan(
-                List<PlannedJob> jobs,
-                Predicate<PlannedJob> needed,
-                BiConsumer<PlannedJob, JobResult> merge,
-                boolean inOrder,
-                LongSupplier floorNanos,
-                int concurrency,
-                int attempts) {
-            this(
-                    jobs,
-                    needed,
-                    merge,
-                    inOrder,
-                    floorNanos,
-                    concurrency,
-                    attempts,
-                    RampUp.none());
-        }
-    }
-
-    /**
-     * A run that has not begun.
-     *
-     * @param incomplete blocks without which the answer has to do if they lack objects
-     */
-    QueryRun(
-            Plan plan,
-            JobQueue queue,
-            ResultCache cache,
-            AnswerMemory memory,
-            QueryContext query,
-            Predicate<UUID> incomplete) {
-        this.cache = cache;
-        this.memory = memory;
+    /** A run that has not begun. */
+    QueryRun(Plan plan, JobQueue queue, QueryContext query, QueryAccount account) {
         this.plan = plan;
         this.queue = queue;
         this.query = query;
-        this.incomplete = incomplete;
+        this.account = account;
         this.jobs = plan.jobs().size();
-        this.pending = plan.jobs().stream().mapToInt(PlannedJob::pieces).toArray();
-        this.released = Math.min(plan.rampUp().released(), pending.length);
+        this.results = new ResultBuffer(plan.jobs(), plan.merger().inOrder());
     }
 
     // ---- handing out ----
 
     @Override
-    public JobQueue.Offer next(JobQueue.Room room) {
-        lock.lock();
-        try {
-            if (stopped || underWay.size() >= concurrency(room)) {
-                return null;
+    public synchronized JobQueue.Offer next(JobQueue.Room room) {
+        if (stopped || underWay.size() >= plan.concurrency()) {
+            return null;
+        }
+        for (Attempt attempt : again.values()) {
+            if (attempt.mayBegin(room)) {
+                again.remove(attempt.position);
+                return attempt.begin();
             }
-            Attempt attempt = nextAgain(room);
-            if (attempt == null
-                    && (finished.size() - unmergedHits >= MAX_UNMERGED
-                            || unmergedBytes > MAX_UNMERGED_BYTES
-                            || again.stream().anyMatch(other -> other.deferred))) {
-                // What is merged next is done already, under way, or among those to do again.
-                return null;
-            }
-            while (attempt == null && next < released) {
-                PlannedJob job = plan.jobs().get(next);
-                if (plan.needed().test(job)) {
-                    if (takeFromCache(job)) {
-                        continue;
-                    }
-                    if (!room.isFor(job.job().isScan(), Set.of())) {
-                        return null;
-                    }
-                    attempt = new Attempt(new Position(next++, 0), job, 1, new HashSet<>());
-                } else {
-                    completed++;
-                    pending[next++] = 0;
-                    query.explanation().skipped(job, "newer data has enough results");
-                    changed.signalAll();
+        }
+        Attempt attempt = upcoming();
+        if (attempt == null || !attempt.mayBegin(room)) {
+            return null;
+        }
+        advance();
+        return attempt.begin();
+    }
+
+    /** Passes the released jobs that need no querier; null if no other one is left. */
+    private Attempt upcoming() {
+        for (; next < released; advance()) {
+            PlannedJob job = plan.jobs().get(next);
+            Position position = new Position(next, 0);
+            if (!plan.merger().needs(job)) {
+                completed++;
+                results.skip(next);
+                query.explanation().skipped(job, "newer data has enough results");
+            } else if (upcoming != null) {
+                return upcoming;
+            } else {
+                Optional<Supplier<JobResult>> result = plan.finished().apply(job);
+                if (result.isEmpty()) {
+                    upcoming = new Attempt(position, job, 1, new HashSet<>());
+                    return upcoming;
                 }
+                query.started();
+                Reservation none = account.reserve(Purpose.RESULT);
+                results.add(new ResultBuffer.Entry(position, job, result.get(), none));
             }
-            if (attempt == null) {
-                return null;
-            }
-            underWay.add(attempt);
-            query.started();
-            return new JobQueue.Offer(attempt, attempt.isScan(), attempt.tried);
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    /** Finishes the next job if the cache has its result, which the merging thread decodes. */
-    private boolean takeFromCache(PlannedJob job) {
-        Optional<CachedResult> hit = askedCache < next ? cache.get(job.job()) : Optional.empty();
-        askedCache = next;
-        if (hit.isEmpty()) {
-            return false;
-        }
-        Attempt attempt = new Attempt(new Position(next++, 0), job, 1, new HashSet<>());
-        attempt.cached = hit.get();
-        finished.add(attempt);
-        unmergedHits++;
-        query.started();
-        changed.signalAll();
-        return true;
-    }
-
-    /** If one job is slow, the results of all others that are under way may have to wait for it. */
-    private long concurrency(JobQueue.Room room) {
-        long fitting = MAX_UNMERGED_BYTES / Math.max(1, largestBytes);
-        long least = (long) LEAST_JOBS_PER_QUERIER * room.connected().size();
-        return Math.min(plan.concurrency(), Math.max(fitting, least));
-    }
-
-    /** The first job to do again for which the right querier has room. */
-    private Attempt nextAgain(JobQueue.Room room) {
-        for (Attempt attempt : again) {
-            if ((!attempt.deferred || attempt.isFirst())
-                    && room.isFor(attempt.isScan(), attempt.tried)) {
-                again.remove(attempt);
-                return attempt;
-            }
+            notifyAll();
         }
         return null;
     }
 
-    /**
-     * Where a result stands in the order of merging.
-     *
-     * @param index of its job in the plan
-     * @param following how many pieces of that job come after it
-     */
-    private record Position(int index, int following) implements Comparable<Position> {
-
-        @Override
-        public int compareTo(Position other) {
-            return index != other.index
-                    ? Integer.compare(index, other.index)
-                    : Integer.compare(other.following, following);
-        }
+    private void advance() {
+        next++;
+        upcoming = null;
     }
 
     /** One go at a job. */
     private final class Attempt implements JobQueue.Assignment, JobControl {
-
         private final Position position;
         private final PlannedJob job;
         private final int number;
         private final Set<JobQueue.Connection> tried;
-        private JobResult result;
-
-        /** In place of the result; null if a querier did the job. */
-        private CachedResult cached;
-
-        private long bytes;
-
-        /** Of its bytes, those taken from the memory for answers. */
-        private long countedBytes;
-
-        /** Whether the job's last result was discarded for lack of memory; it reruns when first. */
-        private boolean deferred;
-
+        private final Reservation resultMemory = account.reserve(Purpose.RESULT);
         private Runnable onCancel = () -> {};
 
         Attempt(Position position, PlannedJob job, int number, Set<JobQueue.Connection> tried) {
@@ -293,25 +189,121 @@ final class QueryRun implements JobQueue.Source {
             this.tried = tried;
         }
 
+        /** Reserves the memory for its result if it says yes. */
+        boolean mayBegin(JobQueue.Room room) {
+            return room.isFor(job().isScan(), tried)
+                    && (resultMemory.trySet(largestResultBytes) || isAwaited());
+        }
+
+        /** Whether the merger can do nothing before it has this job's result. */
+        private boolean isAwaited() {
+            return results.isNext(position, job) && (plan.merger().inOrder() || underWay.isEmpty());
+        }
+
+        JobQueue.Offer begin() {
+            underWay.add(this);
+            query.started();
+            return new JobQueue.Offer(this, job().isScan(), tried);
+        }
+
+        @Override
+        public void succeed(JobResult result) {
+            long bytes = result.answer().memoryBytes();
+            end(() -> accept(result, bytes));
+        }
+
+        /** Never waits for memory, because earlier jobs may need this querier. */
+        private void accept(JobResult result, long bytes) {
+            largestResultBytes = Math.max(largestResultBytes, bytes);
+            Set<UUID> gone = new HashSet<>(result.work().gone());
+            gone.removeIf(plan.incomplete());
+            if (!gone.isEmpty()) {
+                endRun(new BlocksGoneException(gone));
+            } else if (!result.work().unreadable().isEmpty() && number < plan.attempts()) {
+                repeat(number + 1);
+            } else if (resultMemory.trySet(bytes) || results.isNext(position, job)) {
+                Reservation kept = account.reserve(Purpose.RESULT);
+                resultMemory.close();
+                kept.force(bytes);
+                results.add(new ResultBuffer.Entry(position, job, () -> result, kept));
+            } else {
+                retried++;
+                runAgain(List.of(job), number, Set.of());
+            }
+        }
+
+        @Override
+        public void fail(Throwable cause) {
+            end(
+                    () -> {
+                        if (job().isSplittable() && cause instanceof SplitJobException split) {
+                            runAgain(job.split(split.partitionsPerJob()), number, Set.of());
+                        } else if (job().isSplittable() && cause instanceof AnswerTooLargeException) {
+                            runAgain(job.split(1), number, Set.of());
+                        } else {
+                            endRun(cause);
+                        }
+                    });
+        }
+
+        @Override
+        public void lost(String reason) {
+            end(
+                    () -> {
+                        if (number < plan.attempts()) {
+                            repeat(number + 1);
+                        } else {
+                            endRun(new LostJobException(number, reason));
+                        }
+                    });
+        }
+
+        @Override
+        public void returned() {
+            end(() -> repeat(number));
+        }
+
+        /** Takes the outcome, unless the run has stopped. */
+        private void end(Runnable outcome) {
+            synchronized (QueryRun.this) {
+                if (!stopped) {
+                    outcome.run();
+                }
+                resultMemory.close();
+                underWay.remove(this);
+                QueryRun.this.notifyAll();
+            }
+        }
+
+        /** Partitions get a job each, so that none suffers from the trouble of another. */
+        private void repeat(int attempt) {
+            retried++;
+            runAgain(job.split(1), attempt, tried);
+        }
+
+        private void runAgain(List<PlannedJob> parts, int attempt, Set<JobQueue.Connection> avoided) {
+            jobs += parts.size() - 1;
+            int following = position.following() + job.pieces();
+            for (PlannedJob part : parts) {
+                following -= part.pieces();
+                Position ofPart = new Position(position.index(), following);
+                again.put(ofPart, new Attempt(ofPart, part, attempt, new HashSet<>(avoided)));
+            }
+        }
+
         @Override
         public Job job() {
             return job.job();
         }
 
-        boolean isScan() {
-            return job().isScan();
-        }
-
-        /** Whether all jobs before it are merged. */
-        private boolean isFirst() {
-            return Stream.of(underWay, finished, again)
-                    .flatMap(Collection::stream)
-                    .allMatch(other -> other.position.compareTo(position) >= 0);
-        }
-
         @Override
         public JobControl control() {
             return this;
+        }
+
+        @Override
+        public Optional<QueryAccount> account() {
+            return Optional.of(account);
         }
 
         @Override
@@ -321,404 +313,165 @@ final class QueryRun implements JobQueue.Source {
 
         @Override
         public long floorNanos() {
-            return plan.floorNanos().getAsLong();
+            Plan current = plan;
+            return current == null ? 0 : current.merger().floorNanos();
         }
 
         @Override
         public void onCancel(Runnable listener) {
-            lock.lock();
-            try {
+            synchronized (QueryRun.this) {
                 if (!stopped) {
                     onCancel = listener;
                     return;
                 }
-            } finally {
-                lock.unlock();
             }
             listener.run();
         }
+    }
 
-        @Override
-        public void succeed(JobResult jobResult) {
-            long size = jobResult.answer().memoryBytes();
-            Set<UUID> gone = new HashSet<>(jobResult.work().gone());
-            gone.removeIf(incomplete);
-            if (!gone.isEmpty()) {
-                fail(new BlocksGoneException(gone));
-                return;
-            }
-            if (!jobResult.work().unreadable().isEmpty()
-                    && !job().scope().expired().stream().allMatch(incomplete)) {
-                fail(new BlocksGoneException(Set.of()));
-                return;
-            }
-            // The floor only rises, until the run has stopped and forgets it.
-            long floor = floorNanos();
-            if (!stopped) {
-                cache.put(job(), jobResult, floor);
-            }
-            lock.lock();
-            try {
-                if (!jobResult.work().unreadable().isEmpty() && number < plan.attempts()) {
-                    repeat(number + 1);
-                } else if (!stopped) {
-                    keepOrDefer(jobResult, size);
-                    largestBytes = Math.max(largestBytes, size);
-                }
-                underWay.remove(this);
-                changed.signalAll();
-            } finally {
-                lock.unlock();
-            }
-        }
-
-        /** Never blocks for memory, because earlier jobs may need this querier. */
-        private void keepOrDefer(JobResult jobResult, long size) {
-            long counted = size < MIN_COUNTED_BYTES || isFirst() ? 0 : size;
-            if (counted == 0 || memory.tryAcquireUnmerged(counted)) {
-                result = jobResult;
-                bytes = size;
-                countedBytes = counted;
-                finished.add(this);
-                unmergedBytes += size;
-            } else {
-                Attempt later = new Attempt(position, job, number, new HashSet<>());
-                later.deferred = true;
-                again.add(later);
-                retried++;
-            }
-        }
-
-        private void repeat(int attempt) {
-            if (!stopped) {
-                retried++;
-                if (job().isSplittable()) {
-                    split(1, attempt, tried);
-                } else {
-                    again.add(new Attempt(position, job, attempt, tried));
-                }
-            }
-        }
-
-        private void split(int most, int attempt, Set<JobQueue.Connection> avoided) {
-            List<PlannedJob> parts = job.split(most);
-            jobs += parts.size() - 1;
-            int following = position.following + job.pieces();
-            for (PlannedJob part : parts) {
-                following -= part.pieces();
-                Position ofPart = new Position(position.index, following);
-                again.add(new Attempt(ofPart, part, attempt, new HashSet<>(avoided)));
-            }
-        }
-
-        private boolean isMendedBySplit(Throwable cause) {
-            return job().isSplittable()
-                    && (cause instanceof SplitJobException
-                            || cause instanceof AnswerTooLargeException);
-        }
-
-        @Override
-        public void fail(Throwable cause) {
-            lock.lock();
-            try {
-                underWay.remove(this);
-                if (!stopped && isMendedBySplit(cause)) {
-                    int most = cause instanceof SplitJobException s ? s.partitionsPerJob() : 1;
-                    split(most, number, Set.of());
-                } else if (!stopped) {
-                    failure = cause;
-                    stopped = true;
-                }
-                changed.signalAll();
-            } finally {
-                lock.unlock();
-            }
-        }
-
-        @Override
-        public void lost(String reason) {
-            if (number >= plan.attempts()) {
-                fail(new LostJobException(number, reason));
-                return;
-            }
-            giveToAnother(number + 1);
-        }
-
-        @Override
-        public void returned() {
-            giveToAnother(number);
-        }
-
-        private void giveToAnother(int attempt) {
-            lock.lock();
-            try {
-                underWay.remove(this);
-                repeat(attempt);
-                changed.signalAll();
-            } finally {
-                lock.unlock();
-            }
-        }
+    private void endRun(Throwable cause) {
+        failure = cause;
+        stopped = true;
     }
 
     // ---- merging ----
 
     /**
-     * Merges results until all jobs are done.
+     * Takes results until all jobs are done.
      *
-     * @param merged called after each result, and now and then while there is none
+     * @param merge passes a result to the plan's merger
+     * @param progressed called after each result, and now and then while there is none
      * @throws CancellationException if nobody waits for the answer any more
      * @throws QueryTimeoutException if the query's time is over
+     * @throws MemoryRefusedException if the query was ended for lack of memory
      * @throws BlocksGoneException if blocks were deleted before they were read
      */
-    void await(JobQueue.Admission admission, Runnable merged) throws InterruptedException {
+    void await(JobQueue.Admission admission, BiConsumer<PlannedJob, JobResult> merge, Runnable progressed)
+            throws InterruptedException {
+        RampUp rampUp = plan.merger().rampUp(plan.jobs());
+        int planned = plan.jobs().size();
+        long widenAt = System.nanoTime() + rampUp.patience().toNanos();
         admission.add(this);
         try {
-            while (released < pending.length) {
-                merge(plan.rampUp().patience().toNanos(), merged);
-                plan.rampUp().waited();
-                release();
+            while (!isDrained(planned)) {
+                release(Math.min(rampUp.released(), planned));
+                long patience = released < planned ? widenAt - System.nanoTime() : Long.MAX_VALUE;
+                ResultBuffer.Entry entry = patience > 0 ? take(Math.min(patience, REPORT_NANOS)) : null;
+                if (entry != null) {
+                    merge(entry, merge);
+                    rampUp.merged(entry.job());
+                    progressed.run();
+                } else if (patience <= REPORT_NANOS || isDrained(released)) {
+                    rampUp.waited();
+                    widenAt = System.nanoTime() + rampUp.patience().toNanos();
+                } else {
+                    progressed.run();
+                }
             }
-            do {
-                merge(Long.MAX_VALUE, merged);
-            } while (repeatPruned());
         } finally {
-            stop();
+            stop().forEach(Runnable::run);
             admission.remove(this);
             awaitJobsOnView();
         }
     }
 
-    /** Merges results for some time, or until there will be no more of the released jobs. */
-    private void merge(long nanos, Runnable merged) throws InterruptedException {
+    /** Lets jobs begin up to before this one, also those that had no memory for their results. */
+    private void release(int job) {
+        synchronized (this) {
+            released = job;
+            if (next == released && again.isEmpty()) {
+                return;
+            }
+        }
+        queue.wakeUp();
+    }
+
+    /** The next result to merge; null if the released jobs have no more, or after some time. */
+    private synchronized ResultBuffer.Entry take(long nanos) throws InterruptedException {
         long began = System.nanoTime();
-        for (long left = nanos; left > 0; left = nanos - (System.nanoTime() - began)) {
-            Attempt attempt = take(Math.min(left, REPORT_NANOS));
-            if (attempt == null) {
-                if (left <= REPORT_NANOS || isDrained()) {
-                    return;
-                }
-                merged.run();
-                continue;
+        while (true) {
+            if (failure != null) {
+                throw unchecked(failure);
             }
-            if (hasMore()) {
-                // There may be room for further results.
-                queue.wakeUp();
+            query.check();
+            account.check();
+            ResultBuffer.Entry entry = results.poll();
+            long left = nanos - (System.nanoTime() - began);
+            if (entry != null || isDrained(released) || left <= 0) {
+                return entry;
             }
-            JobResult result = attempt.result;
-            if (attempt.cached != null) {
-                result = attempt.cached.resultFor(attempt.job().task());
-                query.explanation().cached(attempt.job);
-                if (attempt.cached.floorNanos() != 0) {
-                    pruned.add(attempt);
-                }
-            }
-            plan.merge().accept(attempt.job, result);
-            plan.rampUp().merged(attempt.job);
-            release();
-            query.explanation().done(attempt.job, result.work());
-            merged.run();
+            TimeUnit.NANOSECONDS.timedWait(this, Math.min(left, CHECK_NANOS));
         }
     }
 
-    /**
-     * Has queriers do the jobs whose cached results lack traces that this search would still take.
-     * That is rare: the traces that raised the floor then are mostly still there.
-     *
-     * @return whether there are any
-     */
-    private boolean repeatPruned() {
-        long floor = plan.floorNanos().getAsLong();
-        List<Attempt> lacking =
-                pruned.stream()
-                        .filter(hit -> Long.compareUnsigned(hit.cached.floorNanos(), floor) > 0)
-                        .filter(hit -> plan.needed().test(hit.job))
-                        .toList();
-        pruned.clear();
-        if (lacking.isEmpty()) {
-            return false;
-        }
-        lock.lock();
-        try {
-            for (Attempt hit : lacking) {
-                again.add(new Attempt(hit.position, hit.job, 1, new HashSet<>()));
-                pending[hit.position.index]++;
-                jobs++;
-            }
-        } finally {
-            lock.unlock();
-        }
-        queue.wakeUp();
-        return true;
-    }
-
-    /** Lets further jobs begin, if the ramp-up says so. */
-    private void release() {
-        int jobsToRelease = Math.min(plan.rampUp().released(), pending.length);
-        if (jobsToRelease == released) {
-            return;
-        }
-        lock.lock();
-        try {
-            released = jobsToRelease;
-        } finally {
-            lock.unlock();
-        }
-        queue.wakeUp();
-    }
-
-    /**
-     * The next result to merge; null once there will be none any more of the released jobs, or after
-     * some time.
-     */
-    private Attempt take(long nanos) throws InterruptedException {
-        long left = nanos;
-        lock.lock();
-        try {
-            while (true) {
-                if (failure != null) {
-                    throw unchecked(failure);
-                }
-                Attempt attempt = mergeable();
-                if (attempt != null) {
-                    return attempt;
-                }
-                if (isDrained()) {
-                    return null;
-                }
-                query.check();
-                if (left <= 0) {
-                    return null;
-                }
-                long wait = Math.min(left, CHECK_NANOS);
-                left -= wait - changed.awaitNanos(wait);
-            }
-        } finally {
-            lock.unlock();
+    private void merge(ResultBuffer.Entry entry, BiConsumer<PlannedJob, JobResult> merge) {
+        try (Reservation _ = entry.memory()) {
+            JobResult result = entry.result().get();
+            count(result.work());
+            merge.accept(entry.job(), result);
+            query.explanation().done(entry.job(), result.work());
         }
     }
 
-    /** Whether all released jobs have succeeded, and are merged. */
-    private boolean isDrained() {
-        lock.lock();
-        try {
-            return failure == null
-                    && next == released
-                    && underWay.isEmpty()
-                    && again.isEmpty()
-                    && finished.isEmpty();
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    private boolean hasMore() {
-        lock.lock();
-        try {
-            return next < released || !again.isEmpty();
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    private Attempt mergeable() {
-        while (nextInOrder < pending.length && pending[nextInOrder] == 0) {
-            nextInOrder++;
-        }
-        Attempt first = finished.peek();
-        if (first == null || plan.inOrder() && !isNext(first)) {
-            return null;
-        }
-        finished.remove();
-        unmergedBytes -= first.bytes;
-        memory.releaseUnmerged(first.countedBytes);
-        pending[first.position.index] -= first.job.pieces();
-        unmergedHits -= first.cached == null ? 0 : 1;
-        JobWork done = first.cached == null ? first.result.work() : first.cached.work();
+    private synchronized void count(JobWork done) {
         work = work.plus(done);
         unreadable.addAll(done.unreadable());
-        if (done.unreadable().isEmpty()) {
-            completed++;
-        }
-        return first;
+        completed += done.unreadable().isEmpty() ? 1 : 0;
     }
 
-    private boolean isNext(Attempt attempt) {
-        return attempt.position.index == nextInOrder
-                && attempt.position.following + attempt.job.pieces() == pending[nextInOrder];
+    /** Whether the first so many jobs have all succeeded, and are merged. */
+    private synchronized boolean isDrained(int count) {
+        return failure == null && next == count && underWay.isEmpty() && again.isEmpty() && results.isEmpty();
     }
 
     /**
      * The earliest time from which on everything has been merged: the end of the newest job that is
-     * not; {@link Long#MIN_VALUE} once all are. Unix nanoseconds.
+     * not; {@link Long#MIN_VALUE} once all are. Unix nanoseconds. Only during {@link #await}.
      */
-    long completeFromNanos() {
-        lock.lock();
-        try {
-            long from = Long.MIN_VALUE;
-            for (int i = 0; i < pending.length; i++) {
-                if (pending[i] > 0) {
-                    from = Math.max(from, plan.jobs().get(i).endNanos());
-                }
-            }
-            return from;
-        } finally {
-            lock.unlock();
-        }
+    synchronized long completeFromNanos() {
+        return IntStream.range(0, plan.jobs().size())
+                .filter(results::isPending)
+                .mapToLong(index -> plan.jobs().get(index).endNanos())
+                .max()
+                .orElse(Long.MIN_VALUE);
     }
 
     /** What has been merged so far; jobs of it were completed. */
-    Progress progress() {
-        lock.lock();
-        try {
-            return new Progress(jobs, completed, work.withUnreadable(List.copyOf(unreadable)));
-        } finally {
-            lock.unlock();
-        }
+    synchronized Progress progress() {
+        return new Progress(jobs, completed, work.withUnreadable(List.copyOf(unreadable)));
     }
 
     /** How many times a job was done again. */
-    int retried() {
-        lock.lock();
-        try {
-            return retried;
-        } finally {
-            lock.unlock();
-        }
+    synchronized int retried() {
+        return retried;
     }
 
-    /** How far a run is. */
-    record Progress(int jobs, int completedJobs, JobWork work) {}
-
-    private void stop() {
-        List<Runnable> listeners;
-        lock.lock();
-        try {
-            stopped = true;
-            listeners = underWay.stream().map(attempt -> attempt.onCancel).toList();
-            // Jobs that end later must not keep recent data or the answer in memory until then.
-            plan = Plan.OVER;
-            again.clear();
-            finished.forEach(attempt -> memory.releaseUnmerged(attempt.countedBytes));
-            finished.clear();
-        } finally {
-            lock.unlock();
-        }
-        listeners.forEach(Runnable::run);
+    /** Returns the listeners that cancel the jobs under way. */
+    private synchronized List<Runnable> stop() {
+        stopped = true;
+        plan = null;
+        upcoming = null;
+        again.clear();
+        results.clear();
+        underWay.forEach(attempt -> attempt.resultMemory.close());
+        return underWay.stream().map(attempt -> attempt.onCancel).toList();
     }
 
     /**
      * The view of recent data is let go after this, so no job may look at it any more. A read of a
      * stored block may hang for minutes: such jobs end when they do, and nobody takes their result.
      */
-    private void awaitJobsOnView() {
-        lock.lock();
-        try {
-            while (underWay.stream().anyMatch(attempt -> attempt.job().scope().isOfView())) {
-                changed.awaitUninterruptibly();
+    private synchronized void awaitJobsOnView() {
+        boolean interrupted = false;
+        while (underWay.stream().anyMatch(attempt -> attempt.job().scope().isOfView())) {
+            try {
+                wait();
+            } catch (InterruptedException e) {
+                interrupted = true;
             }
-        } finally {
-            lock.unlock();
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
         }
     }
 

@@ -1,12 +1,26 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.memory.MemoryRefusedException;
+import io.tempo.core.memory.Purpose;
+import io.tempo.core.memory.QueryAccount;
+import io.tempo.core.memory.QueryMemory;
+import io.tempo.core.memory.Reservation;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.search.AnswerTooLargeException;
+import io.tempo.querier.frontend.index.BlockSelection;
+import io.tempo.querier.frontend.index.BlockSelector;
+import io.tempo.querier.frontend.index.IndexReads;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Task;
 
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -25,11 +39,12 @@ final class QuerySession implements AutoCloseable {
     private static final QueryRun.Progress NOTHING = new QueryRun.Progress(0, 0, JobWork.NONE);
 
     private final QueryContext query;
+    private final Services services;
     private final SourceOpener opener;
-    private final ResultCache cache;
     private final JobQueue.Admission admission;
-    private final AnswerMemory answers;
-    private final QueryJournal journal;
+    private final QueryAccount account;
+    private final Reservation answerMemory;
+    private final IndexReads indexReads;
     private final List<Sources> sources = new ArrayList<>();
     private final TreeSet<String> missing = new TreeSet<>();
     private final Set<UUID> notDeleted = new HashSet<>();
@@ -38,39 +53,37 @@ final class QuerySession implements AutoCloseable {
     private QueryRun running;
     private int retried;
     private long held;
+    private long maxBytes;
     private Throwable failure;
 
-    private QuerySession(
-            QueryContext query,
+    /** What all queries of a frontend share. */
+    record Services(
             SourceOpener opener,
+            IndexStore indexes,
             ResultCache cache,
-            JobQueue.Admission admission,
-            AnswerMemory answers,
-            QueryJournal journal) {
+            JobQueue queue,
+            QueryMemory memory,
+            QueryFrontendConfig config,
+            QueryJournal journal) {}
+
+    private QuerySession(QueryContext query, Services services) {
         this.query = query;
-        this.opener = opener;
-        this.cache = cache;
-        this.admission = admission;
-        this.answers = answers;
-        this.journal = journal;
+        this.services = services;
+        this.opener = services.opener;
+        this.admission = services.queue.admit(query.tenantName());
+        this.account = services.memory.open(query.tenantName());
+        this.answerMemory = account.reserve(Purpose.ANSWER);
+        this.maxBytes = services.memory.maxAnswerBytes();
+        this.indexReads = new IndexReads(account, maxBytes / 2, query::check);
     }
 
     /**
      * Opens the data of a query's tenants.
      *
-     * @param answers memory for the answers of all queries
      * @throws QueueFullException if the tenant has too many queries already
      */
-    static QuerySession open(
-            QueryContext query,
-            SourceOpener opener,
-            ResultCache cache,
-            JobQueue queue,
-            AnswerMemory answers,
-            QueryJournal journal) {
-        QuerySession session =
-                new QuerySession(
-                        query, opener, cache, queue.admit(query.tenantName()), answers, journal);
+    static QuerySession open(QueryContext query, Services services) {
+        QuerySession session = new QuerySession(query, services);
         try {
             session.openSources();
             return session;
@@ -104,13 +117,15 @@ final class QuerySession implements AutoCloseable {
                 return answering.answer(this);
             } catch (BlocksGoneException e) {
                 beginAnew(e.blocks());
+            } catch (RuntimeException | Error | InterruptedException e) {
+                failure = e;
+                throw e;
             }
         }
     }
 
     private void beginAnew(Set<UUID> gone) {
         closeSources();
-        failure = null;
         missing.clear();
         ended = NOTHING;
         beginnings++;
@@ -140,16 +155,84 @@ final class QuerySession implements AutoCloseable {
         return query;
     }
 
-    /** Runs jobs until all are done; {@code merged} is as for {@link QueryRun#await}. */
-    void run(QueryRun.Plan plan, JobQueue queue, Consumer<QueryRun> merged)
+    QueryFrontendConfig config() {
+        return services.config;
+    }
+
+    /** The stored blocks of all its tenants. */
+    List<BlockMeta> blocks() {
+        return sources.stream().flatMap(each -> each.blocks().stream()).toList();
+    }
+
+    BlockSelector selector() {
+        return new BlockSelector(services.indexes, indexReads);
+    }
+
+    /** The stored blocks in the window of a task, without what indexes exclude. */
+    BlockSelection select(Task.OfTables<?> task) throws InterruptedException {
+        return selector().select(blocks(), task);
+    }
+
+    /** The jobs that indexes have left, in the order that they have without indexes. */
+    List<PlannedJob> jobs(Task.OfTables<?> task, BlockSelection selection, long targetBytes) {
+        query.explanation().indexed(selection.use());
+        return JobPlanner.plan(
+                        sources,
+                        task,
+                        selection::isScanned,
+                        services.cache::blocksOfResult,
+                        targetBytes,
+                        services.queue.scanSlots())
+                .stream()
+                .flatMap(job -> selection.cut(job).stream())
+                .toList();
+    }
+
+    /** The same jobs by the true times of their data, newest first. */
+    List<PlannedJob> newestFirst(Task.OfTables<?> task, BlockSelection selection, long targetBytes) {
+        return jobs(task, selection, targetBytes).stream()
+                .map(selection::withTrueEnd)
+                .sorted(PlannedJob.NEWEST_FIRST)
+                .toList();
+    }
+
+    /**
+     * Runs jobs, or takes their results from the cache, until all are merged.
+     *
+     * @param concurrency jobs at a time
+     * @param progressed as for {@link QueryRun#await}
+     */
+    void run(List<PlannedJob> jobs, Merger merger, int concurrency, Consumer<QueryRun> progressed)
             throws InterruptedException {
-        QueryRun run = new QueryRun(plan, queue, cache, answers, query, this::isIncomplete);
+        CachedJobs cached = new CachedJobs(services.cache, merger, query.explanation());
+        int attempts = Math.max(1, config().maxRetries());
+        run(
+                new QueryRun.Plan(jobs, merger, cached::find, concurrency, attempts, this::isIncomplete),
+                cached,
+                progressed);
+        List<PlannedJob> again = cached.insufficient();
+        if (!again.isEmpty()) {
+            run(
+                    new QueryRun.Plan(
+                            again, merger, _ -> Optional.empty(), concurrency, attempts, this::isIncomplete),
+                    cached,
+                    progressed);
+        }
+    }
+
+    private void run(QueryRun.Plan plan, CachedJobs cached, Consumer<QueryRun> progressed)
+            throws InterruptedException {
+        QueryRun run = new QueryRun(plan, services.queue, query, account);
         running = run;
         try {
-            run.await(admission, () -> merged.accept(run));
-        } catch (RuntimeException | Error | InterruptedException e) {
-            failure = e;
-            throw e;
+            run.await(
+                    admission,
+                    (job, result) -> {
+                        cached.beforeMerge(job, result);
+                        plan.merger().merge(job, result);
+                        hold(plan.merger().memoryBytes());
+                    },
+                    () -> progressed.accept(run));
         } finally {
             // What it has merged may be large: only numbers are kept.
             ended = plus(ended, run.progress());
@@ -174,14 +257,19 @@ final class QuerySession implements AutoCloseable {
 
     /** The most memory that the answer may take. */
     long maxBytes() {
-        return answers.maxAnswerBytes();
+        return maxBytes;
+    }
+
+    /** Lets the answer exceed the usual limit, if other answers leave room for that. */
+    void allowLargeAnswer() {
+        maxBytes = services.memory.maxSoleAnswerBytes();
     }
 
     /**
      * Says how much memory the answer takes by now.
      *
      * @throws AnswerTooLargeException if no answer may take so much
-     * @throws QueueFullException if the answers of other queries take the rest
+     * @throws MemoryRefusedException if the answers of other queries take the rest
      */
     void hold(long bytes) {
         hold(bytes, maxBytes());
@@ -197,25 +285,17 @@ final class QuerySession implements AutoCloseable {
             return;
         }
         if (bytes > most) {
-            throw failed(
-                    new AnswerTooLargeException(
-                            "the answer exceeds the memory limit of "
-                                    + most
-                                    + " bytes per query: ask for fewer traces, fewer"
-                                    + " spans of each, or fewer series"));
+            throw new AnswerTooLargeException(
+                    "the answer exceeds the memory limit of "
+                            + most
+                            + " bytes per query: ask for fewer traces, fewer"
+                            + " spans of each, or fewer series");
         }
-        if (!answers.tryAcquire(query.tenantName(), bytes - held)) {
-            throw failed(
-                    new QueueFullException(
-                            "the answers of other queries use all memory that is available to this"
-                                    + " tenant: try again later, or ask for less"));
+        if (!answerMemory.trySet(bytes)) {
+            throw MemoryRefusedException.overloaded(
+                    "the answers of other queries use all memory that is available to this tenant");
         }
         held = bytes;
-    }
-
-    private RuntimeException failed(RuntimeException cause) {
-        failure = cause;
-        return cause;
     }
 
     /** What was done so far. */
@@ -236,20 +316,28 @@ final class QuerySession implements AutoCloseable {
     }
 
     /** In one form or another the answer is in memory until the client has it. */
-    private static void giveBack(QueryContext query, AnswerMemory answers, long bytes) {
-        String tenant = query.tenantName();
-        query.answered().whenComplete((done, failed) -> answers.release(tenant, bytes));
+    private void releaseAnswer() {
+        // Only the reservation outlives the session.
+        Reservation memory = answerMemory;
+        if (failure == null) {
+            query.answered().whenComplete((_, _) -> memory.close());
+        } else {
+            memory.close();
+        }
     }
 
     @Override
     public void close() {
         try {
             QueryWork work = work();
+            query.usedMemory(account.peakBytes());
             query.explanation().ended(query, work);
-            journal.ended(query, work, retried, failure);
+            services.journal.ended(query, work, retried, failure);
         } finally {
             closeSources();
-            giveBack(query, answers, held);
+            releaseAnswer();
+            indexReads.close();
+            account.close();
             admission.close();
         }
     }

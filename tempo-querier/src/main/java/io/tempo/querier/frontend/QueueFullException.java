@@ -6,8 +6,4 @@ public final class QueueFullException extends RuntimeException {
     QueueFullException() {
         super("job queue full");
     }
-
-    QueueFullException(String message) {
-        super(message);
-    }
 }

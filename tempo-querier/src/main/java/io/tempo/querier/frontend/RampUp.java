@@ -1,5 +1,7 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.querier.job.PlannedJob;
+
 import java.time.Duration;
 import java.util.function.DoubleSupplier;
 import java.util.function.Predicate;
@@ -34,6 +36,11 @@ final class RampUp {
         this.patience = patience;
         this.isSample = isSample;
         this.found = found;
+    }
+
+    /** Begins with the first jobs, and takes each job on stored blocks as a sample. */
+    static RampUp ofStored(int first, DoubleSupplier found) {
+        return new RampUp(first, PATIENCE, job -> job.job().scope().isStored(), found);
     }
 
     /** All jobs may begin at once. */

@@ -4,6 +4,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
+import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
 
 import java.util.Comparator;
@@ -29,24 +30,13 @@ final class SampleRun {
     private static final long GOLDEN_RATIO = 0x9e3779b97f4a7c15L;
 
     private final QuerySession session;
-    private final JobQueue queue;
     private final SearchTask task;
-    private final int concurrentJobs;
-    private final int attempts;
     private final TopTraces recent;
     private final TopTraces stored;
 
-    SampleRun(
-            QuerySession session,
-            JobQueue queue,
-            SearchTask task,
-            int concurrentJobs,
-            int attempts) {
+    SampleRun(QuerySession session, SearchTask task) {
         this.session = session;
-        this.queue = queue;
         this.task = task;
-        this.concurrentJobs = concurrentJobs;
-        this.attempts = attempts;
         this.recent = new TopTraces(task.order(), task.candidates(), () -> 0, Long.MAX_VALUE);
         this.stored = new TopTraces(task.order(), task.candidates(), () -> 0, Long.MAX_VALUE);
     }
@@ -113,18 +103,9 @@ final class SampleRun {
 
     private void run(List<PlannedJob> jobs, TopTraces top) throws InterruptedException {
         session.run(
-                new QueryRun.Plan(
-                        jobs,
-                        job -> true,
-                        (job, result) -> {
-                            task.answerOf(result).traces().forEach(top::add);
-                            session.hold(recent.memoryBytes() + stored.memoryBytes());
-                        },
-                        false,
-                        top::thresholdNanos,
-                        concurrentJobs,
-                        attempts),
-                queue,
-                run -> {});
+                jobs,
+                new SearchMerger(task, top, session.sources()),
+                session.config().search().concurrentJobs(),
+                _ -> session.hold(recent.memoryBytes() + stored.memoryBytes()));
     }
 }

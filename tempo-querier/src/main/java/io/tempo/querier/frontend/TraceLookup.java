@@ -13,6 +13,8 @@ import io.tempo.core.recent.RecentPart;
 import io.tempo.core.storage.blocks.CompactedBlock;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.Task;
@@ -45,19 +47,16 @@ public final class TraceLookup {
     private static final long MIN_ANSWER_BYTES = 256 << 10;
 
     private final JobQueue queue;
-    private final BlockSelector selector;
     private final QueryFrontendConfig config;
     private final Duration compactedBlocksReadable;
     private final Clock clock;
 
     TraceLookup(
             JobQueue queue,
-            BlockSelector selector,
             QueryFrontendConfig config,
             Duration compactedBlocksReadable,
             Clock clock) {
         this.queue = queue;
-        this.selector = selector;
         this.config = config;
         this.compactedBlocksReadable = compactedBlocksReadable;
         this.clock = clock;
@@ -110,7 +109,7 @@ public final class TraceLookup {
         for (Sources sources : session.sources()) {
             List<BlockMeta> blocks = blocks(sources, query);
             if (query.usesIndex()) {
-                blocks = selector.withTraces(session.query(), blocks, List.of(query.id()));
+                blocks = session.selector().withTraces(blocks, List.of(query.id()));
             }
             places.add(
                     new Places(
@@ -217,7 +216,7 @@ public final class TraceLookup {
             long days = p.blocks().stream().map(IndexStore::dayOf).distinct().count();
             List<BlockMeta> blocks =
                     days * ids.size() <= p.blocks().size() + 1
-                            ? selector.withTraces(session.query(), p.blocks(), ids)
+                            ? session.selector().withTraces(p.blocks(), ids)
                             : p.blocks();
             narrowed.add(new Places(p.sources(), p.recent(), p.partitions(), blocks));
         }
@@ -341,15 +340,20 @@ public final class TraceLookup {
         Task<A> first = task.apply(about.getFirst());
         int concurrent = config.traceById().concurrentShards();
         session.run(
-                new QueryRun.Plan(
-                        about.stream().map(each -> shard.apply(each).job(task.apply(each))).toList(),
-                        each -> true,
-                        (done, result) -> found.accept(TraceShard.of(done), first.answerOf(result)),
-                        true,
-                        () -> 0,
-                        concurrent == 0 ? Integer.MAX_VALUE : concurrent,
-                        Math.max(1, config.maxRetries())),
-                queue,
+                about.stream().map(each -> shard.apply(each).job(task.apply(each))).toList(),
+                new Merger() {
+                    @Override
+                    public void merge(PlannedJob done, JobResult result) {
+                        found.accept(TraceShard.of(done), first.answerOf(result));
+                    }
+
+                    /** Callers reserve it, since the pages of a trace share one reservation. */
+                    @Override
+                    public long memoryBytes() {
+                        return 0;
+                    }
+                },
+                concurrent == 0 ? Integer.MAX_VALUE : concurrent,
                 run -> {});
     }
 

@@ -2,6 +2,7 @@ package io.tempo.querier.frontend;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
 

@@ -4,6 +4,7 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.search.TagValues;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TypedValue;
 import io.tempo.core.traceql.metrics.PartialSeries;
@@ -11,13 +12,16 @@ import io.tempo.core.traceql.metrics.PartialSeries;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** What a job found. */
 public sealed interface Answer {
 
-    /** Memory that this takes, roughly; 0 where that does not matter. */
-    default long memoryBytes() {
-        return 0;
+    /** Heap bytes that this takes, roughly. */
+    long memoryBytes();
+
+    private static long bytesOf(Stream<String> tags) {
+        return tags.mapToLong(tag -> TagValues.ENTRY_BYTES + tag.length()).sum();
     }
 
     /**
@@ -44,10 +48,20 @@ public sealed interface Answer {
     }
 
     /** Keys of attributes. */
-    record Names(Map<AttributeScope, List<String>> names) implements Answer {}
+    record Names(Map<AttributeScope, List<String>> names) implements Answer {
+        @Override
+        public long memoryBytes() {
+            return bytesOf(names.values().stream().flatMap(List::stream));
+        }
+    }
 
     /** Values of a tag. */
-    record Values(List<TypedValue> values) implements Answer {}
+    record Values(List<TypedValue> values) implements Answer {
+        @Override
+        public long memoryBytes() {
+            return bytesOf(values.stream().map(TypedValue::value));
+        }
+    }
 
     /** What a metrics query counts and measures. */
     record Series(PartialSeries series) implements Answer {

@@ -1,5 +1,9 @@
 package io.tempo.querier.job;
 
+import io.tempo.core.memory.QueryAccount;
+
+import java.util.Optional;
+
 /** What a querier can ask while it works on a job. Thread-safe. */
 public interface JobControl {
 
@@ -12,6 +16,14 @@ public interface JobControl {
      * shorter. 0 as long as all are wanted.
      */
     long floorNanos();
+
+    /** The account of the job's query; empty if another process answers the query. */
+    default Optional<QueryAccount> account() {
+        return Optional.empty();
+    }
+
+    /** States the heap bytes of the job's answer so far. May wait for them, or end the job. */
+    default void hold(long answerBytes) {}
 
     /** How many bytes the answer may have as a message; no limit where it stays an object. */
     default long maxAnswerBytes() {

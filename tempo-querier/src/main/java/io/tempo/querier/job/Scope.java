@@ -10,9 +10,7 @@ import io.tempo.core.recent.RecentPart;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The data that a job looks at. Recent parts are those of a view that stays open until the query
@@ -30,19 +28,6 @@ public sealed interface Scope {
             case Partitions partitions -> false;
             case Places places -> !places.recent().isEmpty();
         };
-    }
-
-    /** The ids of its parts in memory that have {@linkplain LivePart#isExpired expired}. */
-    default List<UUID> expired() {
-        Stream<RecentPart> parts =
-                switch (this) {
-                    case Live live -> Stream.of(live.part());
-                    case Places places -> places.recent().stream();
-                    case LocalBlock _, StoredBlock _, Partitions _ -> Stream.of();
-                };
-        return parts.filter(part -> part instanceof LivePart live && live.isExpired())
-                .map(RecentPart::blockId)
-                .toList();
     }
 
     /** Whether all of it is blocks in object storage, which never change. */

@@ -249,6 +249,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
         TopTraces top =
                 new TopTraces(
                         order, candidates(), control::floorNanos, limits.maxBytes(), wanted, after);
+        top.reportMemoryTo(control::hold);
         return new TableVisitor<>() {
             @Override
             public boolean readAhead(TraceTable table) {

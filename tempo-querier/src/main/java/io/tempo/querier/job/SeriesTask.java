@@ -75,13 +75,6 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     public TableVisitor<Answer.Series> begin(JobControl control) {
         PartialSeries all = plan.empty();
         return new TableVisitor<>() {
-            private LongConsumer held = _ -> {};
-
-            @Override
-            public void reportMemoryTo(LongConsumer heldBytes) {
-                held = heldBytes;
-            }
-
             @Override
             public boolean readAhead(TraceTable table) {
                 return plan.readAhead(table);
@@ -90,9 +83,9 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
             @Override
             public void visit(TraceTable table, SearchStats stats) {
                 // Twice: arrays are copied when they grow, and when they are added.
-                LongConsumer growth = bytes -> held.accept(all.memoryBytes() + 2 * bytes);
+                LongConsumer growth = bytes -> control.hold(all.memoryBytes() + 2 * bytes);
                 all.add(plan.evaluate(table, stats, control::isCancelled, growth));
-                held.accept(all.memoryBytes());
+                control.hold(all.memoryBytes());
             }
 
             @Override

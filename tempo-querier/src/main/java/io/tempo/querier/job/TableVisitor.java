@@ -3,8 +3,6 @@ package io.tempo.querier.job;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.engine.SearchStats;
 
-import java.util.function.LongConsumer;
-
 /** One job's answer in the making. For one thread. */
 public interface TableVisitor<A extends Answer> {
 
@@ -22,12 +20,6 @@ public interface TableVisitor<A extends Answer> {
     default boolean needsAttributes() {
         return false;
     }
-
-    /**
-     * Sets the consumer to which the visitor reports the heap bytes of its answer before it
-     * allocates them. Visitors with small answers ignore it. The consumer may throw to end the job.
-     */
-    default void reportMemoryTo(LongConsumer heldBytes) {}
 
     /** Whether the visitor accepts a large table in parts, which is slower but needs less heap. */
     default boolean takesParts() {

@@ -78,6 +78,7 @@ public record TagNamesTask(
             @Override
             public void visit(TraceTable table, SearchStats stats) {
                 names.collect(table, request, stats);
+                control.hold(names.memoryBytes());
             }
 
             @Override

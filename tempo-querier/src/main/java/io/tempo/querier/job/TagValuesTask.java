@@ -63,6 +63,7 @@ public record TagValuesTask(
     @Override
     public TableVisitor<Answer.Values> begin(JobControl control) {
         TagValues values = collector();
+        values.reportMemoryTo(control::hold);
         SearchRequest request = new SearchRequest(startNanos, endNanos, 0, control::isCancelled);
         return new TableVisitor<>() {
             @Override

@@ -7,6 +7,7 @@ import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.jobs.JobDone;
 import io.tempo.core.jobs.JobFailed;
+import io.tempo.core.jobs.JobFailureKind;
 import io.tempo.core.jobs.JobWorkMessage;
 import io.tempo.core.jobs.NamesAnswer;
 import io.tempo.core.jobs.OutlineAnswer;
@@ -15,10 +16,13 @@ import io.tempo.core.jobs.SpansAnswer;
 import io.tempo.core.jobs.TracesAnswer;
 import io.tempo.core.jobs.ValuesAnswer;
 import io.tempo.core.jobs.Window;
+import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TypedValue;
 import io.tempo.core.tempopb.SearchTagsV2Scope;
+import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
@@ -153,6 +157,17 @@ final class AnswerCodec {
 
     private static Bounds bounds(Window window) {
         return new Bounds(window.getStartNanos(), window.getEndNanos());
+    }
+
+    /** Throws the exception that another process has reported, if it ends the query. */
+    static void throwIfFinal(JobFailed failure) {
+        if (failure.getShortOfMemory()) {
+            throw new MemoryRefusedException(failure.getMessage(), true);
+        } else if (failure.getKind() == JobFailureKind.NOT_EVALUABLE) {
+            throw new TraceQlEvaluationException(failure.getMessage());
+        } else if (failure.getKind() == JobFailureKind.TOO_LARGE) {
+            throw new AnswerTooLargeException(failure.getMessage());
+        }
     }
 
     /** What a failure of the kind {@code SPLIT} asks for. */

@@ -4,6 +4,7 @@ import io.tempo.core.jobs.JobDone;
 import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.JobFailureKind;
 import io.tempo.core.jobs.JobMessage;
+import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
@@ -11,7 +12,6 @@ import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.SplitJobException;
 
 import org.slf4j.Logger;
@@ -76,13 +76,20 @@ record JobExecution(int maxMessageBytes) {
             return failure(JobFailureKind.NOT_EVALUABLE, e.getMessage());
         } catch (AnswerTooLargeException | SeriesLimitException e) {
             return failure(JobFailureKind.TOO_LARGE, e.getMessage());
+        } catch (MemoryRefusedException e) {
+            Outcome.Failed refusal =
+                    failure(e.isRetryable() ? JobFailureKind.LOST : JobFailureKind.TOO_LARGE, e.getMessage());
+            refusal.message().setShortOfMemory(e.isRetryable());
+            return refusal;
         } catch (Throwable t) {
             // Somebody waits for an outcome, whatever it is. Where it is an error, another querier
             // may have the memory that this one lacks.
             log.error("a job failed", t);
             return failure(
                     t instanceof Error ? JobFailureKind.LOST : JobFailureKind.INTERNAL,
-                    t instanceof OutOfMemoryError ? JobRunner.TOO_LITTLE_MEMORY : t.toString());
+                    t instanceof OutOfMemoryError 
+                            ? MemoryRefusedException.tooLarge().getMessage()
+                            : t.toString());
         }
     }
 

@@ -18,9 +18,7 @@ import io.tempo.core.jobs.JobsGrpc;
 import io.tempo.core.jobs.NoMoreJobs;
 import io.tempo.core.jobs.QuerierHello;
 import io.tempo.core.jobs.QuerierMessage;
-import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.server.Access;
-import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.querier.frontend.JobQueue;
 
 import org.slf4j.Logger;
@@ -276,13 +274,11 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
 
         /** Ends the query if no querier could do the job; else another one may. */
         private void endQueryOrRetry(JobQueue.Assignment assignment, JobFailed reason) {
+            AnswerCodec.throwIfFinal(reason);
             switch (reason.getKind()) {
-                case NOT_EVALUABLE ->
-                        assignment.fail(new TraceQlEvaluationException(reason.getMessage()));
-                case TOO_LARGE -> assignment.fail(new AnswerTooLargeException(reason.getMessage()));
                 case SPLIT -> assignment.fail(AnswerCodec.split(reason));
                 case LOST -> assignment.lost("querier " + name + ": " + reason.getMessage());
-                case INTERNAL, NOT_OWNED, UNRECOGNIZED ->
+                default ->
                         assignment.fail(
                                 new IllegalStateException(
                                         "querier " + name + " failed: " + reason.getMessage()));

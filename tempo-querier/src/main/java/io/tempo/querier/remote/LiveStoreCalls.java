@@ -7,8 +7,6 @@ import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.jobs.RecentJobOutcome;
-import io.tempo.core.search.AnswerTooLargeException;
-import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -193,9 +191,8 @@ final class LiveStoreCalls implements AutoCloseable {
 
     /** Ends the job if no live-store could answer it; else returns, and the next one is asked. */
     private void endJobOrAskNext(LiveStoreMember member, JobFailed reason) {
+        AnswerCodec.throwIfFinal(reason);
         switch (reason.getKind()) {
-            case NOT_EVALUABLE -> throw new TraceQlEvaluationException(reason.getMessage());
-            case TOO_LARGE -> throw new AnswerTooLargeException(reason.getMessage());
             case SPLIT -> throw AnswerCodec.split(reason);
             case NOT_OWNED -> {
                 // It has moved to somebody who is not known yet.
@@ -204,7 +201,7 @@ final class LiveStoreCalls implements AutoCloseable {
                     throw new SplitJobException(reason.getMessage());
                 }
             }
-            case INTERNAL, LOST, UNRECOGNIZED -> problem(member, reason.getMessage());
+            default -> problem(member, reason.getMessage());
         }
     }
 

@@ -1,13 +1,12 @@
 package io.tempo.querier.remote;
 
 import io.tempo.core.jobs.JobFailed;
+import io.tempo.core.jobs.JobFailureKind;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.Roster;
 import io.tempo.core.peers.remote.PeerClient;
 import io.tempo.core.recent.RecentPartitions;
-import io.tempo.core.search.AnswerTooLargeException;
-import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.querier.PartitionReader;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
@@ -97,11 +96,10 @@ public final class PeerJobs implements JobRunner {
                             control);
         }
         JobFailed failure = outcome.getFailed();
-        switch (failure.getKind()) {
-            case NOT_EVALUABLE -> throw new TraceQlEvaluationException(failure.getMessage());
-            case TOO_LARGE -> throw new AnswerTooLargeException(failure.getMessage());
-            case NOT_OWNED -> throw new IOException("it has restarted or was taken over");
-            default -> throw new IOException(failure.getMessage());
-        }
+        AnswerCodec.throwIfFinal(failure);
+        throw new IOException(
+                failure.getKind() == JobFailureKind.NOT_OWNED
+                        ? "it has restarted or was taken over"
+                        : failure.getMessage());
     }
 }

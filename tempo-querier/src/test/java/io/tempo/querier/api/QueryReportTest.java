@@ -15,13 +15,13 @@ import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.JobQueue;
 import io.tempo.querier.frontend.LocalWorkers;
 import io.tempo.querier.frontend.PartialAnswers;
-import io.tempo.querier.frontend.PlannedJob;
 import io.tempo.querier.frontend.QueryContext;
 import io.tempo.querier.frontend.QueryWork;
 import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 
 import org.junit.jupiter.api.Test;

@@ -1,10 +1,12 @@
 package io.tempo.querier.frontend;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentView;
@@ -13,8 +15,6 @@ import io.tempo.querier.Querier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -31,20 +31,13 @@ final class ExpiredSpansTest {
     private final AtomicInteger closed = new AtomicInteger();
 
     @Test
-    void theQueryBeginsAgainAndCountsEachSpanOnce() throws Exception {
-        MetricsAnswer answer = count(2);
+    void theQueryIsRefusedAndItsRetryCountsEachSpanOnce() throws Exception {
+        assertThatThrownBy(() -> count(1)).isInstanceOf(MemoryRefusedException.class);
+
+        MetricsAnswer answer = count(1);
 
         assertThat(answer.work().unreadable()).isEmpty();
         assertThat(spans(answer)).isEqualTo(FrontendKit.SPANS);
-        assertThat(opened).hasValue(3);
-    }
-
-    @Test
-    void anAnswerSaysWhatItLacksIfEveryBeginningLosesThem() throws Exception {
-        MetricsAnswer answer = count(Integer.MAX_VALUE);
-
-        assertThat(answer.work().unreadable()).singleElement().asString().contains("left memory");
-        assertThat(spans(answer)).isEqualTo(FrontendKit.SPANS - RECENT.spanCount);
     }
 
     /** Counts the spans of stored blocks, and of one in memory that expires in the first views. */
@@ -93,7 +86,7 @@ final class ExpiredSpansTest {
         @Override
         public TraceTable table() {
             if (isExpired) {
-                throw new UncheckedIOException(new IOException("the spans left memory"));
+                throw MemoryRefusedException.overloaded("the spans were evicted");
             }
             return new SpanTable(RECENT);
         }

@@ -14,6 +14,9 @@ import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
+import io.tempo.core.memory.MemoryAccount;
+import io.tempo.core.memory.MemoryPool;
+import io.tempo.core.memory.QueryMemory;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -21,7 +24,6 @@ import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.RecentData;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.search.TypedValue;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -108,7 +110,7 @@ public final class FrontendKit {
     public final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     public final QueryFrontendConfig config;
     public final JobQueue queue;
-    public final MemoryBudget answers;
+    public final MemoryAccount answers;
     public final QueryFrontend frontend;
 
     private final List<BlockMeta> written = new ArrayList<>();
@@ -144,7 +146,8 @@ public final class FrontendKit {
                         .queryFrontend();
         FrontendMetrics metrics = new FrontendMetrics(meters);
         this.queue = new JobQueue(config.maxOutstandingPerTenant(), metrics);
-        this.answers = new MemoryBudget(answerBytes);
+        QueryMemory memory = memory(answerBytes);
+        this.answers = memory.answers();
         writeBlocks();
         this.frontend =
                 new QueryFrontend(
@@ -155,9 +158,14 @@ public final class FrontendKit {
                         queue,
                         config,
                         Duration.ofMinutes(10),
-                        answers,
+                        memory,
                         metrics,
                         CLOCK);
+    }
+
+    /** Memory for queries, with ample room for jobs. */
+    static QueryMemory memory(long answerBytes) {
+        return new MemoryPool(1L << 32, answerBytes, new SimpleMeterRegistry()).queries();
     }
 
     /** Has queriers do jobs that are of no query. */

@@ -17,13 +17,12 @@ import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.Querier;
-import io.tempo.querier.TableMemory;
+import io.tempo.querier.ScanScheduler;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -57,11 +56,11 @@ final class IndexKit {
         private final JobQueue queue;
         private final LocalWorkers workers;
 
-        Server(long indexCacheBytes) {
-            this(indexCacheBytes, new TableMemory(1L << 30, () -> 0));
+        Server(long answerBytes) {
+            this(answerBytes, ScanScheduler.standalone());
         }
 
-        Server(long indexCacheBytes, TableMemory tables) {
+        Server(long answerBytes, ScanScheduler scans) {
             BlockStore own =
                     new BlockStore(reads.over(objects), 1 << 26, 1 << 24, new ColumnCache(1 << 26));
             BlockList list = new BlockList(Clock.systemUTC());
@@ -72,15 +71,15 @@ final class IndexKit {
                     new QueryFrontend(
                             new RecentSource.InProcess(new FrontendKit.NothingRecent()),
                             list,
-                            new IndexStore(own, indexCacheBytes),
+                            new IndexStore(own, 32 << 20),
                             ResultCache.of(list, 0),
                             queue,
                             CONFIG,
                             Duration.ZERO,
-                            new MemoryBudget(1L << 30),
+                            FrontendKit.memory(answerBytes),
                             metrics,
                             Clock.systemUTC());
-            querier = new Querier(own).with(tables);
+            querier = new Querier(own).with(scans, false);
             workers = new LocalWorkers(queue, querier, 2);
         }
 
@@ -92,11 +91,11 @@ final class IndexKit {
     }
 
     Server server() {
-        return new Server(32 << 20);
+        return new Server(1 << 30);
     }
 
-    Server server(TableMemory tables) {
-        return new Server(32 << 20, tables);
+    Server server(ScanScheduler scans) {
+        return new Server(1 << 30, scans);
     }
 
     BlockSpec spec(BlockVersion version) {

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
@@ -15,6 +16,7 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.search.Stripes;
+import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.TestBlocks;
@@ -23,7 +25,7 @@ import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.TableMemory;
+import io.tempo.querier.ScanScheduler;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PatientControl;
@@ -81,15 +83,14 @@ final class IndexProperties {
     }
 
     @Property(tries = 15, shrinking = ShrinkingMode.OFF)
-    void metricsScanRowGroupsInPartsWhileMemoryIsShortAndFindTheSame(@ForAll long seed)
-            throws Exception {
+    void metricsScanRowGroupsInPartsAndFindTheSame(@ForAll long seed) throws Exception {
         Random random = new Random(seed);
         RandomBlocks data = new RandomBlocks(random);
         IndexKit kit = new IndexKit();
         writeBlocks(kit, data, random);
-        long capacity = 1 << 16;
+        MemoryPool pool = new MemoryPool(1L << 30, 0, new SimpleMeterRegistry());
         try (IndexKit.Server ample = kit.server();
-                IndexKit.Server tight = kit.server(new TableMemory(capacity, () -> capacity))) {
+                IndexKit.Server tight = kit.server(new ScanScheduler(pool, 2, 1 << 13))) {
             for (int i = 0; i < 12; i++) {
                 String query =
                         i % 4 == 0 ? "{ } | compare({ status = error }, 1000)" : data.metrics();

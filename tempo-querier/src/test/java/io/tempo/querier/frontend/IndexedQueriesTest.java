@@ -22,7 +22,10 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.frontend.index.BlockSelection;
+import io.tempo.querier.frontend.index.IndexUse;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
@@ -417,7 +420,7 @@ final class IndexedQueriesTest {
 
     @Test
     void withoutRoomForHeadsAllIsScanned() throws Exception {
-        try (IndexKit.Server server = FORTNIGHT.new Server(0)) {
+        try (IndexKit.Server server = FORTNIGHT.new Server(8 << 10)) {
             String query = "{ span.request.id = \"1-5\" }";
             assertThat(search(server, FrontendKit.query(), query, START, START + DAY))
                     .containsExactly(traceOf(1, 5));

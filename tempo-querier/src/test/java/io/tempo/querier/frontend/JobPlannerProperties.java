@@ -7,6 +7,7 @@ import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.testing.Ownerships;
+import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 

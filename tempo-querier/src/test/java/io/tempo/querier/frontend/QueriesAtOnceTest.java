@@ -3,10 +3,9 @@ package io.tempo.querier.frontend;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.core.memory.QueryMemory;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.server.MemoryBudget;
-import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.Seeds;
 import io.tempo.querier.job.Answer;
@@ -14,6 +13,7 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.Task;
@@ -22,7 +22,6 @@ import io.tempo.querier.job.TracePlace;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -55,7 +54,7 @@ final class QueriesAtOnceTest {
             new JobQueue(QUERIES, new FrontendMetrics(new SimpleMeterRegistry()));
 
     /** Room for a few of the large results; the others are computed again. */
-    private final AnswerMemory memory = new AnswerMemory(new MemoryBudget(400_000));
+    private final QueryMemory memory = FrontendKit.memory(400_000);
 
     private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
     private final List<TestQuery> queries = new ArrayList<>();
@@ -85,6 +84,7 @@ final class QueriesAtOnceTest {
         private final Fate fate;
         private final int fatefulJob;
         private final boolean inOrder;
+        private final TestMerger merger;
         private final QueryRun run;
         private final AtomicBoolean gone = new AtomicBoolean();
         private final AtomicInteger onView = new AtomicInteger();
@@ -102,25 +102,20 @@ final class QueriesAtOnceTest {
                     IntStream.range(0, count)
                             .mapToObj(i -> new AtomicInteger())
                             .toArray(AtomicInteger[]::new);
+            this.merger = new TestMerger((_, result) -> merged.add(index(result)), inOrder);
             this.run =
                     new QueryRun(
-                            new QueryRun.Plan(
+                            merger.plan(
                                     IntStream.range(0, count)
                                             .mapToObj(i -> job(i, random.nextInt(3)))
                                             .toList(),
-                                    job -> true,
-                                    (job, result) -> merged.add(index(result)),
-                                    inOrder,
-                                    () -> 0,
                                     1 + random.nextInt(8),
                                     ATTEMPTS),
                             queue,
-                            ResultCache.of(new BlockList(Clock.systemUTC()), 0),
-                            memory,
                             FrontendKit.query(
                                     gone,
                                     fate == Fate.TIMED_OUT ? Duration.ofMillis(20) : Duration.ZERO),
-                            block -> false);
+                            memory.open("t"));
         }
 
         private PlannedJob job(int index, int kind) {
@@ -192,7 +187,7 @@ final class QueriesAtOnceTest {
         Void ask() throws InterruptedException {
             Throwable failure = null;
             try (JobQueue.Admission admission = queue.admit("tenant-" + number % TENANTS)) {
-                run.await(admission, () -> {});
+                run.await(admission, merger::merge, () -> {});
             } catch (RuntimeException e) {
                 failure = e;
             }
@@ -350,6 +345,6 @@ final class QueriesAtOnceTest {
         clients.close();
         // A job may still be on its way to a querier when its query ends.
         Eventually.until("an idle queue, -Dqueries.seed=" + SEED, queue::isIdle);
-        assertThat(memory.budget().used()).isZero();
+        assertThat(memory.used()).isZero();
     }
 }

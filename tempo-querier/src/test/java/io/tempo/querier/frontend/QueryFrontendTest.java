@@ -3,6 +3,7 @@ package io.tempo.querier.frontend;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;
@@ -491,7 +492,7 @@ final class QueryFrontendTest {
                 2,
                 () -> {
                     assertThatThrownBy(() -> search(kit, FrontendKit.query(), "{ }", 1000))
-                            .isInstanceOf(QueueFullException.class)
+                            .isInstanceOf(MemoryRefusedException.class)
                             .hasMessageContaining("try again later");
                     kit.answers.release(990_000);
                 });

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.core.memory.QueryMemory;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.server.MemoryBudget;
-import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.testing.Eventually;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.StoredBlocks;
@@ -20,7 +20,6 @@ import io.tempo.querier.job.Task;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -47,7 +46,7 @@ final class QueryRunTest {
     private final JobQueue queue = new JobQueue(10, new FrontendMetrics(new SimpleMeterRegistry()));
     private final LinkedBlockingQueue<JobQueue.Assignment> given = new LinkedBlockingQueue<>();
 
-    private final MemoryBudget answers = new MemoryBudget(3 << 20);
+    private final QueryMemory memory = FrontendKit.memory(3 << 20);
 
     /** By the thread of the query. */
     private final List<Job> merged = new CopyOnWriteArrayList<>();
@@ -72,12 +71,11 @@ final class QueryRunTest {
     }
 
     private CompletableFuture<Void> run(QueryRun.Plan plan, QueryContext query) {
-        ResultCache none = ResultCache.of(new BlockList(Clock.systemUTC()), 0);
-        QueryRun run = new QueryRun(plan, queue, none, new AnswerMemory(answers), query, block -> false);
+        QueryRun run = new QueryRun(plan, queue, query, memory.open("t"));
         return CompletableFuture.runAsync(
                 () -> {
                     try (JobQueue.Admission admission = queue.admit("t")) {
-                        run.await(admission, () -> {});
+                        run.await(admission, plan.merger()::merge, () -> {});
                     } catch (InterruptedException e) {
                         throw new AssertionError(e);
                     }
@@ -90,10 +88,9 @@ final class QueryRunTest {
         queue.connect(100, new TestWorker(given::add));
         CompletableFuture<Void> query =
                 run(
-                        new QueryRun.Plan(
-                                jobs(count), job -> true, this::merge, true, () -> 0, count, 2));
+                        new TestMerger(this::merge, true).plan(jobs(count), count, 2));
         JobQueue.Assignment first = given.take();
-        for (int i = 0; i < 64; i++) { // as many as may wait to be merged
+        for (int i = 0; i < 64; i++) {
             given.take().succeed(DONE);
         }
         first.lost("its querier has gone");
@@ -115,7 +112,7 @@ final class QueryRunTest {
         assertThat(merged).hasSize(count);
     }
 
-    /** A result of 0.75 MiB: one may wait in the memory for answers, two may not. */
+    /** A result of 0.75 MiB: one may wait in the memory for results, two may not. */
     private static JobResult large() {
         return new JobResult(new Answer.Places(Collections.nCopies(6 << 10, null)), JobWork.NONE);
     }
@@ -125,36 +122,50 @@ final class QueryRunTest {
         queue.connect(3, new TestWorker(given::add));
         List<PlannedJob> jobs = jobs(3);
         CompletableFuture<Void> query =
-                run(new QueryRun.Plan(jobs, job -> true, this::merge, true, () -> 0, 3, 1));
+                run(new TestMerger(this::merge, true).plan(jobs, 3, 1));
         List<JobQueue.Assignment> begun = List.of(given.take(), given.take(), given.take());
 
         begun.get(1).succeed(large());
         begun.get(2).succeed(large());
-        assertThat(answers.used()).isEqualTo(large().answer().memoryBytes());
+        assertThat(memory.used()).isEqualTo(large().answer().memoryBytes());
         assertThat(given).isEmpty();
 
         begun.get(0).succeed(large());
         JobQueue.Assignment again = given.take();
         assertThat(again.job()).isEqualTo(begun.get(2).job());
         Eventually.until("the others are merged", () -> merged.size() == 2);
-        assertThat(answers.tryAcquire(answers.limit())).as("all was given back").isTrue();
         again.succeed(large());
         query.join();
+        assertThat(memory.used()).isZero();
         assertThat(merged).isEqualTo(jobs.stream().map(PlannedJob::job).toList());
+    }
+
+    @Test
+    void jobsWaitUntilThereIsRoomForResultsLikeTheLargest() throws Exception {
+        queue.connect(2, new TestWorker(given::add));
+        CompletableFuture<Void> query = run(new TestMerger(this::merge, true).plan(jobs(3), 3, 1));
+        JobQueue.Assignment first = given.take();
+        given.take().succeed(large());
+        assertThat(given).as("though a slot is free").isEmpty();
+
+        first.succeed(large());
+        given.take().succeed(large());
+        query.join();
+        assertThat(merged).hasSize(3);
     }
 
     @Test
     void aQueryThatFailsGivesBackTheMemoryOfItsWaitingResults() throws Exception {
         queue.connect(2, new TestWorker(given::add));
         CompletableFuture<Void> query =
-                run(new QueryRun.Plan(jobs(2), job -> true, this::merge, true, () -> 0, 2, 1));
+                run(new TestMerger(this::merge, true).plan(jobs(2), 2, 1));
         JobQueue.Assignment first = given.take();
         given.take().succeed(large());
-        assertThat(answers.used()).isPositive();
+        assertThat(memory.used()).isPositive();
 
         first.fail(new IllegalStateException("broken"));
         assertThatThrownBy(query::join).hasRootCauseMessage("broken");
-        assertThat(answers.used()).isZero();
+        assertThat(memory.used()).isZero();
     }
 
     @Test
@@ -164,7 +175,7 @@ final class QueryRunTest {
         PlannedJob shared = job(new Scope.Partitions(List.of(1, 2, 3), StoredBlocks.NONE));
         List<PlannedJob> jobs = List.of(single.getFirst(), shared, single.getLast());
         CompletableFuture<Void> query =
-                run(new QueryRun.Plan(jobs, job -> true, this::merge, true, () -> 0, 9, 1));
+                run(new TestMerger(this::merge, true).plan(jobs, 9, 1));
         List<JobQueue.Assignment> planned = List.of(given.take(), given.take(), given.take());
         planned.get(0).succeed(DONE);
         planned.get(1).fail(new SplitJobException("too much data"));
@@ -202,7 +213,7 @@ final class QueryRunTest {
         queue.connect(100, new TestWorker(given::add));
         PlannedJob shared = job(new Scope.Partitions(List.of(partitions), StoredBlocks.NONE));
         return run(
-                new QueryRun.Plan(List.of(shared), job -> true, this::merge, true, () -> 0, 9, 2));
+                new TestMerger(this::merge, true).plan(List.of(shared), 9, 2));
     }
 
     private List<List<Integer>> mergedPartitions() {
@@ -212,19 +223,12 @@ final class QueryRunTest {
     private CompletableFuture<Void> runWithHeadStart(long nanos, Predicate<PlannedJob> needed) {
         queue.connect(100, new TestWorker(given::add));
         return run(
-                new QueryRun.Plan(
-                        jobs(50),
-                        needed,
-                        this::merge,
-                        false,
-                        () -> 0,
-                        50,
-                        1,
-                        new RampUp(
-                                2,
-                                Duration.ofNanos(nanos),
-                                job -> true,
-                                () -> 1)));
+                new TestMerger(
+                                needed,
+                                this::merge,
+                                false,
+                                new RampUp(2, Duration.ofNanos(nanos), job -> true, () -> 1))
+                        .plan(jobs(50), 50, 1));
     }
 
     @Test
@@ -284,7 +288,7 @@ final class QueryRunTest {
         One sick = new One();
         One healthy = new One();
         CompletableFuture<Void> query =
-                run(new QueryRun.Plan(jobs(3), job -> true, (_, _) -> {}, false, () -> 0, 3, 3));
+                run(new TestMerger((_, _) -> {}, false).plan(jobs(3), 3, 3));
         JobQueue.Assignment unlucky = sick.jobs.take();
         JobQueue.Assignment other = healthy.jobs.take();
         unlucky.succeed(UNREADABLE);
@@ -307,7 +311,7 @@ final class QueryRunTest {
         One staying = new One();
         One leaving = new One();
         CompletableFuture<Void> query =
-                run(new QueryRun.Plan(jobs(2), job -> true, (_, _) -> {}, false, () -> 0, 2, 2));
+                run(new TestMerger((_, _) -> {}, false).plan(jobs(2), 2, 2));
         JobQueue.Assignment unlucky = staying.jobs.take();
         JobQueue.Assignment last = leaving.jobs.take();
         unlucky.lost("no reason");
@@ -328,8 +332,7 @@ final class QueryRunTest {
                 List.of(job(new Scope.Live(null)), job(new Scope.StoredBlock(null, 0, 1)));
         CompletableFuture<Boolean> freeAtTheEnd =
                 run(
-                                new QueryRun.Plan(
-                                        jobs, job -> true, (_, _) -> {}, false, () -> 0, 2, 2),
+                                new TestMerger((_, _) -> {}, false).plan(jobs, 2, 2),
                                 FrontendKit.query(gone, Duration.ZERO))
                         .handle((nothing, failure) -> viewIsFree.get());
         JobQueue.Assignment onView = given.take();

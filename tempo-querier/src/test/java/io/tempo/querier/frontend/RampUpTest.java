@@ -2,6 +2,8 @@ package io.tempo.querier.frontend;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.querier.job.PlannedJob;
+
 import org.junit.jupiter.api.Test;
 
 final class RampUpTest {

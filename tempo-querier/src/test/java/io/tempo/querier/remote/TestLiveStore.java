@@ -12,7 +12,7 @@ import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.testing.TestServers;
 import io.tempo.querier.PartitionReader;
-import io.tempo.querier.TableMemory;
+import io.tempo.querier.ScanScheduler;
 import io.tempo.querier.frontend.FrontendKit;
 
 import java.time.Duration;
@@ -55,7 +55,7 @@ final class TestLiveStore implements RecentPartitions, AutoCloseable {
                                 settings.concurrency(),
                                 true,
                                 FrontendKit.CLOCK,
-                                new TableMemory(1 << 28, () -> 0),
+                                ScanScheduler.standalone(),
                                 metrics), settings);
         ServerBuilder builder = TestServers.builder();
         service.register(builder);

@@ -63,7 +63,6 @@ public final class IndexStore {
 
     private final BlockStore blocks;
     private final ObjectStore objects;
-    private final long cacheBytes;
     private final IndexCache cache;
     private final Warnings warnings = new Warnings(IndexStore.class);
 
@@ -82,7 +81,6 @@ public final class IndexStore {
     public IndexStore(BlockStore blocks, long cacheBytes) {
         this.blocks = blocks;
         this.objects = blocks.objects();
-        this.cacheBytes = cacheBytes;
         this.cache = new IndexCache(cacheBytes);
     }
 
@@ -94,10 +92,6 @@ public final class IndexStore {
     /** Measures the cache, with the role {@code index}. */
     public void bindMetrics(MeterRegistry registry) {
         cache.bindMetrics(registry);
-    }
-
-    public long cacheBytes() {
-        return cacheBytes;
     }
 
     /** The day whose file a block belongs in: the UTC day of its end. */

@@ -16,6 +16,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
+import io.tempo.core.memory.MemoryAccount;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,14 +38,14 @@ public abstract class RawUnaryGrpcService implements HttpService {
     private static final int PREFIX = 5;
     private static final MediaType GRPC = MediaType.create("application", "grpc");
 
-    private final MemoryBudget budget;
+    private final MemoryAccount budget;
     private final int maxMessageLength;
 
     /**
      * @param budget what message bytes are counted against
      * @param maxMessageLength most bytes of a message, packed or not
      */
-    protected RawUnaryGrpcService(MemoryBudget budget, int maxMessageLength) {
+    protected RawUnaryGrpcService(MemoryAccount budget, int maxMessageLength) {
         this.budget = budget;
         this.maxMessageLength = maxMessageLength;
     }

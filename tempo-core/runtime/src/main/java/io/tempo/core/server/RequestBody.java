@@ -8,6 +8,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
+import io.tempo.core.memory.MemoryAccount;
 
 import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
@@ -31,12 +32,12 @@ public final class RequestBody implements AutoCloseable {
     /** Promised lengths are believed until one in so many bytes of the budget is taken. */
     private static final int BELIEVED_ONE_IN = 8;
 
-    private final MemoryBudget budget;
+    private final MemoryAccount budget;
     private byte[] bytes;
     private int length;
     private long acquired;
 
-    private RequestBody(MemoryBudget budget) {
+    private RequestBody(MemoryAccount budget) {
         this.budget = budget;
         this.bytes = new byte[0];
     }
@@ -102,7 +103,7 @@ public final class RequestBody implements AutoCloseable {
      * if the client leaves before its end.
      */
     public static CompletableFuture<RequestBody> collect(
-            ServiceRequestContext ctx, HttpRequest request, MemoryBudget budget, int maxLength) {
+            ServiceRequestContext ctx, HttpRequest request, MemoryAccount budget, int maxLength) {
         return collect(ctx, request, budget, maxLength, first -> -1);
     }
 
@@ -114,7 +115,7 @@ public final class RequestBody implements AutoCloseable {
     static CompletableFuture<RequestBody> collect(
             ServiceRequestContext ctx,
             HttpRequest request,
-            MemoryBudget budget,
+            MemoryAccount budget,
             int maxLength,
             ToLongFunction<ByteBuf> framedLength) {
         Collector collector =

@@ -9,6 +9,8 @@ import com.linecorp.armeria.common.HttpRequestWriter;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.tempo.core.memory.MemoryAccount;
+
 import org.junit.jupiter.api.Test;
 
 import java.io.ByteArrayOutputStream;
@@ -21,7 +23,7 @@ class RequestBodyTest {
 
     private static final int MAX_LENGTH = 500_000;
 
-    private final MemoryBudget budget = new MemoryBudget(1_000_000);
+    private final MemoryAccount budget = new MemoryAccount(1_000_000);
 
     private record Upload(HttpRequestWriter request, CompletableFuture<RequestBody> body) {}
 

@@ -171,8 +171,13 @@ public final class BlockReader {
      * @throws IOException naming the block and the object or column that is damaged
      */
     public SpanColumns findTrace(TraceId id) throws IOException {
+        return findTrace(id, ReadGate.OPEN);
+    }
+
+    /** Likewise; the trace's columns pass a gate. */
+    public SpanColumns findTrace(TraceId id, ReadGate gate) throws IOException {
         TraceLocator.Row row = rowOf(id);
-        return row == null ? null : readRows(row.rowGroup(), row.row(), row.row() + 1);
+        return row == null ? null : SpanAssembler.read(range(row, gate));
     }
 
     /**
@@ -181,11 +186,13 @@ public final class BlockReader {
      *
      * @throws IOException as {@link #findTrace}
      */
-    public SpanColumns findBareTrace(TraceId id) throws IOException {
+    public SpanColumns findBareTrace(TraceId id, ReadGate gate) throws IOException {
         TraceLocator.Row row = rowOf(id);
-        return row == null
-                ? null
-                : BareSpanAssembler.read(range(row.rowGroup(), row.row(), row.row() + 1));
+        return row == null ? null : BareSpanAssembler.read(range(row, gate));
+    }
+
+    private RowRange range(TraceLocator.Row row, ReadGate gate) {
+        return range(file.share(gate), row.rowGroup(), row.row(), row.row() + 1);
     }
 
     private TraceLocator.Row rowOf(TraceId id) throws IOException {

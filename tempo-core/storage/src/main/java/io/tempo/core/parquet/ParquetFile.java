@@ -37,6 +37,7 @@ public final class ParquetFile {
     private final KeptParts kept;
     private final PageIndexes indexes;
     private final Fetcher fetcher;
+    private final DecodedBytes decoded;
 
     /** Dictionaries that were asked for and whose chunk has not been decoded since. */
     private final ConcurrentHashMap<ChunkMeta, ChunkDecoder.Dictionary> dictionaries =
@@ -47,6 +48,7 @@ public final class ParquetFile {
         this.kept = kept;
         this.indexes = new PageIndexes(footer, kept);
         this.fetcher = new Fetcher(reader, gate);
+        this.decoded = new DecodedBytes(gate);
     }
 
     /**
@@ -459,6 +461,8 @@ public final class ParquetFile {
         for (int i = first; i < end; i++) {
             pages.add(indexedPage(chunk, offsets, i, slice));
         }
+        int rows = offsets.firstRow()[end] - offsets.firstRow()[first];
+        decoded.data(chunk, pages, (double) (to - from) / Math.max(1, rows));
         return new Pages(dictionary, pages);
     }
 
@@ -565,6 +569,7 @@ public final class ParquetFile {
                         throw new MalformedException("a dictionary that is not the first page");
                     }
                     if (dictionary == null) {
+                        decoded.dictionary(chunk, page);
                         dictionary = ChunkDecoder.dictionary(chunk, page);
                         keep(chunk, dictionary);
                     }
@@ -576,6 +581,7 @@ public final class ParquetFile {
             }
             first = false;
         }
+        decoded.data(chunk, data, 1);
         return new Pages(dictionary == null ? ChunkDecoder.Dictionary.NONE : dictionary, data);
     }
 
@@ -687,6 +693,7 @@ public final class ParquetFile {
             if (page == null || page.type() != PageType.DICTIONARY_PAGE) {
                 throw new MalformedException("no dictionary page before the data pages");
             }
+            decoded.dictionary(chunk, page);
             known = ChunkDecoder.dictionary(chunk, page);
         } catch (MalformedException e) {
             throw chunk.damaged(start, e);

@@ -2,9 +2,9 @@ package io.tempo.core.parquet;
 
 /**
  * Is told when a thread waits for object storage, so that another one can use its processor, and
- * may delay the read until there is memory for it. Calls come in pairs, from the thread that uses a
- * {@linkplain ParquetFile#share(ReadGate) view} of a file. Both may throw {@link
- * java.util.concurrent.CancellationException}.
+ * before it decodes pages. May delay both until there is memory for them. Calls come from the
+ * thread that uses a {@linkplain ParquetFile#share(ReadGate) view} of a file. All may throw an
+ * unchecked exception to end the read.
  */
 public interface ReadGate {
 
@@ -23,4 +23,7 @@ public interface ReadGate {
 
     /** All of them have ended, successfully or not. */
     void afterRead();
+
+    /** The columns of the view are about to take this many heap bytes more; may be 0. */
+    default void beforeDecode(long bytes) {}
 }

@@ -4,16 +4,12 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 
-/** Spans in memory, as they were when the view was opened. Thread-safe. */
+/**
+ * Spans in memory, as they were when the view was opened. If only views still hold them and ingest
+ * needs the memory, they are evicted: reading them then throws a {@link
+ * io.tempo.core.memory.MemoryRefusedException}, and a new view has them. Thread-safe.
+ */
 public non-sealed interface LivePart extends RecentPart {
-
-    /**
-     * Whether the spans were evicted: ingest needed the memory, and only views still held them.
-     * Reading them throws an {@link java.io.UncheckedIOException} then; a new view has them.
-     */
-    default boolean isExpired() {
-        return false;
-    }
 
     int traceCount();
 

@@ -10,7 +10,7 @@ import java.util.function.Predicate;
 /**
  * The recent data of one tenant at one moment: every span that had been acknowledged by then, and
  * that was not yet left to object storage, is in exactly one part. Parts stay readable until the
- * view is closed, unless they {@linkplain LivePart#isExpired expire}. Thread-safe.
+ * view is closed, unless they are {@linkplain LivePart evicted}. Thread-safe.
  *
  * <p>Together with object storage, no span is missed or counted twice if a query
  *

@@ -7,6 +7,7 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TraceEncoder;
+import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.Traces;
@@ -68,7 +69,7 @@ class BlockReaderTest {
         int links = 0;
         for (int trace = 0; trace < table.traceCount(); trace++) {
             SpanColumns whole = reader.findTrace(table.traceId(trace));
-            SpanColumns bare = reader.findBareTrace(table.traceId(trace));
+            SpanColumns bare = reader.findBareTrace(table.traceId(trace), ReadGate.OPEN);
             assertThat(outline(bare)).isEqualTo(outline(whole));
             assertThat(bare.spanAttributes.start()[bare.spanCount]).isZero();
             events += bare.spanEventStart[bare.spanCount];
@@ -76,7 +77,7 @@ class BlockReaderTest {
         }
         assertThat(events).isPositive();
         assertThat(links).isPositive();
-        assertThat(reader.findBareTrace(new TraceId(-1, -1))).isNull();
+        assertThat(reader.findBareTrace(new TraceId(-1, -1), ReadGate.OPEN)).isNull();
     }
 
     /** What an outline tells of each span. */

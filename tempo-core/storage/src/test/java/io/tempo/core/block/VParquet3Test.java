@@ -1,7 +1,6 @@
 package io.tempo.core.block;
 
 import static io.tempo.core.block.RecordShredder.map;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -21,6 +20,7 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.LeafData;
 import io.tempo.core.parquet.ParquetWriter;
+import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.parquet.WrittenFile;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MemoryBlock;
@@ -86,7 +86,7 @@ class VParquet3Test {
                                 .setDroppedAttributesCount(1)
                                 .build());
         assertThat(span.getLinksList()).containsExactly(link());
-        assertThat(BlockReaderTest.outline(reader.findBareTrace(FIRST)))
+        assertThat(BlockReaderTest.outline(reader.findBareTrace(FIRST, ReadGate.OPEN)))
                 .isEqualTo(BlockReaderTest.outline(columns));
     }
 

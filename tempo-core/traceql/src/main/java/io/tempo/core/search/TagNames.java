@@ -172,6 +172,11 @@ public final class TagNames {
         }
     }
 
+    /** Heap bytes of the names, roughly. */
+    public synchronized long memoryBytes() {
+        return bytes + TagValues.ENTRY_BYTES * names.values().stream().mapToLong(Set::size).sum();
+    }
+
     /** Whether a limit is reached, so that further tables need not be looked at. */
     public synchronized boolean isFull() {
         return full;

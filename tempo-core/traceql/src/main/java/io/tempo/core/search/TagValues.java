@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongConsumer;
 
 /**
  * Collects the distinct values of one tag from any number of tables; elements of arrays each by
@@ -40,6 +41,9 @@ public final class TagValues {
                     "root.service.name", Intrinsic.ROOT_SERVICE_NAME,
                     "status.code", Intrinsic.STATUS);
 
+    /** Heap bytes of a collected name or value, beside its characters. */
+    public static final int ENTRY_BYTES = 100;
+
     private final Field field;
     private final QueryPlan filter;
     private final int limit;
@@ -47,6 +51,7 @@ public final class TagValues {
     private final Set<TypedValue> values = new LinkedHashSet<>();
     private long bytes;
     private boolean full;
+    private LongConsumer growth = _ -> {};
 
     /**
      * @param field whose values to collect; an attribute without scope is looked for on spans and
@@ -126,8 +131,19 @@ public final class TagValues {
         if (!full && values.add(value)) {
             bytes += value.value().getBytes(StandardCharsets.UTF_8).length;
             full = limit > 0 && values.size() >= limit || maxBytes > 0 && bytes >= maxBytes;
+            growth.accept(memoryBytes());
         }
         return !full;
+    }
+
+    /** Sets who is told {@link #memoryBytes} after each value; it may wait or throw. */
+    public synchronized void reportMemoryTo(LongConsumer heldBytes) {
+        growth = heldBytes;
+    }
+
+    /** Heap bytes of the values, roughly. */
+    public synchronized long memoryBytes() {
+        return bytes + (long) ENTRY_BYTES * values.size();
     }
 
     /** Whether a value has been collected. */

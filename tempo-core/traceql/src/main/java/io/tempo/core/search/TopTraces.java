@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -34,6 +35,7 @@ public final class TopTraces {
     private final TreeSet<Kept> ordered;
     private volatile long thresholdNanos;
     private long bytes;
+    private LongConsumer growth = _ -> {};
 
     /**
      * A trace that is kept.
@@ -94,6 +96,11 @@ public final class TopTraces {
         this.floorNanos = floorNanos;
         this.maxBytes = maxBytes;
         this.wanted = wanted;
+    }
+
+    /** Sets who is told {@link #memoryBytes} after each trace; it may wait or throw. */
+    public synchronized void reportMemoryTo(LongConsumer heldBytes) {
+        growth = heldBytes;
     }
 
     /** How many traces are kept at most. */
@@ -213,6 +220,7 @@ public final class TopTraces {
                             + " (spss)");
         }
         thresholdNanos = ordered.size() == limit ? rank(ordered.last().best) : 0;
+        growth.accept(bytes);
     }
 
     private long rank(TraceMatch trace) {

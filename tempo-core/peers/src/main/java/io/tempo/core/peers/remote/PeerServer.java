@@ -7,6 +7,7 @@ import com.linecorp.armeria.server.grpc.GrpcService;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.tempo.core.ingest.IngestBackpressureException;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
@@ -21,7 +22,6 @@ import io.tempo.core.peerspb.PushReply;
 import io.tempo.core.peerspb.PushRequest;
 import io.tempo.core.peerspb.RefreshRequest;
 import io.tempo.core.server.Access;
-import io.tempo.core.server.MemoryBudget;
 import io.tempo.core.server.OwnLengthLimit;
 import io.tempo.core.storage.Concurrently;
 
@@ -43,7 +43,7 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
     private static final Duration RETRY = Duration.ofSeconds(1);
 
     private final Peer peer;
-    private final MemoryBudget bodies;
+    private final MemoryAccount bodies;
     private final Duration patience;
 
     /**
@@ -52,7 +52,7 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
      * @param bodies memory for the spans of requests that are being stored
      * @param patience {@link io.tempo.core.peers.PeerTimes#patience}
      */
-    public PeerServer(Peer peer, MemoryBudget bodies, Duration patience) {
+    public PeerServer(Peer peer, MemoryAccount bodies, Duration patience) {
         this.patience = patience;
         this.peer = peer;
         this.bodies = bodies;

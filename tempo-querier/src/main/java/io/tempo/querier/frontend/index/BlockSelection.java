@@ -1,4 +1,4 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.frontend.index;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexStore;
@@ -7,8 +7,10 @@ import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.IndexSearch.Window;
 import io.tempo.core.index.search.Stripes;
-import io.tempo.querier.frontend.IndexedBlocks.Block;
+import io.tempo.core.memory.QueryAccount;
+import io.tempo.querier.frontend.index.IndexedBlocks.Block;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 
 import java.io.IOException;
@@ -26,9 +28,9 @@ import java.util.function.Function;
  * Which row groups of a query's stored blocks still have to be scanned. It begins with all, and
  * indexes take away those that they exclude or answer for. For the query's thread.
  */
-final class BlockSelection {
+public final class BlockSelection {
     /** Why a block is scanned although the catalog lists an index of it. */
-    static final String UNUSABLE = "the index is missing, damaged or stale";
+    public static final String UNUSABLE = "the index is missing, damaged or stale";
 
     private static final String MAY_MATCH = "the index cannot answer or exclude it";
 
@@ -38,7 +40,7 @@ final class BlockSelection {
     /** More rows than these take less time in whole columns. */
     private static final int MAX_STRIPES = Stripes.COUNT / 3;
 
-    private final QueryContext query;
+    private final IndexReads reads;
     private final IndexStore indexes;
     private final Window window;
     private final IdentityHashMap<BlockMeta, Choice> choices = new IdentityHashMap<>();
@@ -81,12 +83,12 @@ final class BlockSelection {
 
     /** All of some blocks, which are scanned for a reason unless they get an index. */
     BlockSelection(
-            QueryContext query,
+            IndexReads reads,
             IndexStore indexes,
             List<BlockMeta> blocks,
             Window window,
             String scanReason) {
-        this.query = query;
+        this.reads = reads;
         this.indexes = indexes;
         this.window = window;
         for (BlockMeta meta : blocks) {
@@ -95,7 +97,9 @@ final class BlockSelection {
         }
     }
 
-    Window window() {
+    QueryAccount account() { return reads.account(); }
+
+ Window window() {
         return window;
     }
 
@@ -140,7 +144,7 @@ final class BlockSelection {
     <T, R> List<Optional<R>> read(
             List<T> items, Function<T, IndexFile> fileOf, IndexReads.Read<T, R> read)
             throws InterruptedException {
-        return new IndexReads(query)
+        return reads
                 .each(
                         items,
                         each -> {
@@ -154,7 +158,7 @@ final class BlockSelection {
     }
 
     /** Takes away the row groups that have nothing in the window, or where a condition fails. */
-    void exclude(Condition condition) throws InterruptedException {
+    public void exclude(Condition condition) throws InterruptedException {
         narrow(null, (search, rowGroups) -> search.matching(rowGroups, window, condition));
     }
 
@@ -256,18 +260,18 @@ final class BlockSelection {
     }
 
     /** Whether a block needs a job. So does any that this selection was not made for. */
-    boolean isScanned(BlockMeta meta) {
+    public boolean isScanned(BlockMeta meta) {
         Choice choice = choices.get(meta);
         return choice == null || choice.isScanned();
     }
 
     /** Whether an index has answered for some row groups. */
-    boolean hasAnswers() {
+    public boolean hasAnswers() {
         return choices.values().stream().anyMatch(choice -> choice.answeredBy != null);
     }
 
     /** Jobs for those row groups and stripes of a job that are left. */
-    List<PlannedJob> cut(PlannedJob planned) {
+    public List<PlannedJob> cut(PlannedJob planned)  {
         return switch (planned.job().scope()) {
             case Scope.StoredBlock stored when isIndexed(stored.meta()) -> cut(planned, stored);
             case Scope.Places places when places.blocks().stream().anyMatch(this::hasStripes) ->
@@ -328,7 +332,7 @@ final class BlockSelection {
      * A job with the true end of its data in the window. A block of imported traces ends when they
      * arrived, and would otherwise be searched before all that is newer than they are.
      */
-    PlannedJob withTrueEnd(PlannedJob planned) {
+    public PlannedJob withTrueEnd(PlannedJob planned) {
         List<BlockMeta> blocks =
                 switch (planned.job().scope()) {
                     case Scope.StoredBlock stored -> List.of(stored.meta());
@@ -351,7 +355,7 @@ final class BlockSelection {
     }
 
     /** What the indexes have done so far. */
-    IndexUse use() {
+    public IndexUse use() {
         Map<String, Integer> answered = new TreeMap<>();
         Map<String, Integer> scanned = new TreeMap<>();
         int excluded = 0;

@@ -1,8 +1,8 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.frontend.index;
 
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
-import io.tempo.querier.frontend.BlockSelection.Narrowing;
+import io.tempo.querier.frontend.index.BlockSelection.Narrowing;
 import io.tempo.querier.job.SpanFilter;
 
 import java.util.BitSet;
@@ -11,18 +11,13 @@ import java.util.BitSet;
  * Takes tag names and values from summaries. A summary answers for the row groups that lie wholly
  * in the window. Of the others, only those need a scan that have something which was not found yet.
  */
-final class IndexedTags {
+public final class IndexedTags {
     private static final String SUMMARY = "summary";
-
-    /** Adds what indexes have to a collection, and takes those row groups out of a selection. */
-    @FunctionalInterface
-    interface Collector<C> {
-        void collect(BlockSelection selection, C tags) throws InterruptedException;
-    }
 
     private IndexedTags() {}
 
-    static void collect(BlockSelection selection, SpanFilter filter, TagNames names)
+    /** Adds the names that indexes have, and takes those row groups out of the selection. */
+public static void collect(BlockSelection selection, SpanFilter filter, TagNames names)
             throws InterruptedException {
         collect(
                 selection,
@@ -31,7 +26,8 @@ final class IndexedTags {
                 (search, rowGroups) -> search.withOtherThan(rowGroups, names));
     }
 
-    static void collect(BlockSelection selection, SpanFilter filter, TagValues values)
+    /** Likewise for values. */
+public static void collect(BlockSelection selection, SpanFilter filter, TagValues values)
             throws InterruptedException {
         collect(
                 selection,

@@ -1,4 +1,4 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.frontend.index;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.file.IndexFile;

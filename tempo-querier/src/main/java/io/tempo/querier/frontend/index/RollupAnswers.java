@@ -1,10 +1,14 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.frontend.index;
 
 import io.tempo.core.index.rollup.RollupQuery;
+import io.tempo.core.memory.MemoryRefusedException;
+import io.tempo.core.memory.Purpose;
+import io.tempo.core.memory.QueryAccount;
+import io.tempo.core.memory.Reservation;
 import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
-import io.tempo.querier.frontend.IndexedBlocks.Block;
+import io.tempo.querier.frontend.index.IndexedBlocks.Block;
 
 import java.io.IOException;
 import java.util.BitSet;
@@ -13,26 +17,17 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.CancellationException;
 
-/** Answers metrics queries from the rollups of blocks, which then get no job. Thread-safe. */
-final class RollupAnswers {
+/** Answers metrics queries from the rollups of blocks, which then get no job. */
+public final class RollupAnswers {
 
     private static final String TOO_COARSE = "the rollup lacks the resolution or a field";
-    private static final int KIB = 1024;
-
-    private final int totalKib;
-
-    /** For the pages that all queries have in memory. */
-    private final Semaphore memoryKib;
-
-    RollupAnswers(long memoryBytes) {
-        this.totalKib = Math.clamp(memoryBytes / KIB, 1, Integer.MAX_VALUE);
-        this.memoryKib = new Semaphore(totalKib, true);
-    }
+    
+private RollupAnswers() {}
 
     /** Adds to {@code all} what rollups can answer exactly, and notes that in the selection. */
-    void add(MetricsPlan plan, BlockSelection selection, PartialSeries all)
+    public static void add(MetricsPlan plan, BlockSelection selection, PartialSeries all)
             throws InterruptedException {
         Optional<RollupQuery> query = RollupQuery.of(plan);
         if (query.isEmpty()) {
@@ -45,7 +40,7 @@ final class RollupAnswers {
         Sum sum = new Sum(all);
         List<Optional<Boolean>> outcomes;
         try {
-            outcomes = selection.read(work, each -> each.blocks.file(), each -> read(each, sum));
+            outcomes = selection.read(work, each -> each.blocks.file(), each -> read(each, sum, selection.account()));
         } finally {
             sum.close();
         }
@@ -73,18 +68,15 @@ final class RollupAnswers {
         return query.plan(file.file(), members).stream().map(b -> new Work(file, b)).toList();
     }
 
-    private boolean read(Work work, Sum sum) throws IOException {
-        int kib = Math.clamp(work.batch.memoryBytes() / KIB, 1, totalKib);
-        memoryKib.acquireUninterruptibly(kib);
-        try {
+    private static boolean read(Work work, Sum sum, QueryAccount query) throws IOException {
+ try (Reservation pages = query.reserve(Purpose.LOOKUP)) {
+ pages.awaitSet(Purpose.LOOKUP, Math.max(1, work.batch.memoryBytes()), () -> {}, () -> !sum.isOpen());
             if (sum.isOpen()) {
                 sum.add(work.blocks, work.batch.read());
             }
-        } catch (SeriesLimitException e) {
-            sum.fail(e);
-        } finally {
-            memoryKib.release(kib);
-        }
+        } catch (SeriesLimitException | MemoryRefusedException e) { sum.fail(e); } catch (CancellationException e) {
+// The query no longer waits for this batch.
+}
         return true;
     }
 

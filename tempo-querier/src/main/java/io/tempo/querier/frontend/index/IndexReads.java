@@ -1,5 +1,8 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.frontend.index;
 
+import io.tempo.core.memory.Purpose;
+import io.tempo.core.memory.QueryAccount;
+import io.tempo.core.memory.Reservation;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.tasks.Warnings;
 
@@ -20,7 +23,7 @@ import java.util.stream.IntStream;
  * Reads of index files for one query, side by side. The query can do without any of them, so a read
  * that fails or takes too long only has no result. For the query's thread.
  */
-final class IndexReads {
+public final class IndexReads implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(IndexReads.class);
     private static final Warnings WARNINGS = new Warnings(IndexReads.class);
     private static final int CONCURRENT_READS = 64;
@@ -29,7 +32,11 @@ final class IndexReads {
     /** The query stops waiting when no read has ended for so long. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    private final QueryContext query;
+    private final QueryAccount account;
+ private final Reservation heads;
+ private final long maxHeadBytes;
+ private final Runnable check;
+ private long headBytes;
 
     /** Work on one item that may read from the store. It may outlast the query. */
     @FunctionalInterface
@@ -37,15 +44,39 @@ final class IndexReads {
         R apply(T item) throws IOException;
     }
 
-    IndexReads(QueryContext query) {
-        this.query = query;
+    /**
+     * The reads of a query.
+     *
+     * @param maxHeadBytes for the heads of the files that the query keeps open
+     * @param check throws if the query is over
+     */
+    public IndexReads(QueryAccount account, long maxHeadBytes, Runnable check) {
+        this.account = account;
+        this.heads = account.reserve(Purpose.RESULT);
+        this.maxHeadBytes = maxHeadBytes;
+        this.check = check;
+    }
+
+    QueryAccount account() {
+        return account;
+    }
+
+    /** Counts the heads that a selection holds; false if one query may not hold so much. */
+    boolean holdHeads(long bytes) {
+        if (bytes > headBytes && bytes <= maxHeadBytes) {
+            headBytes = bytes;
+            heads.force(bytes);
+        }
+        return bytes <= maxHeadBytes;
+    }
+
+    @Override
+    public void close() {
+        heads.close();
     }
 
     /**
      * The result for each item, in their order.
-     *
-     * @throws java.util.concurrent.CancellationException if nobody waits for the query any more
-     * @throws QueryTimeoutException if its time is over
      */
     <T, R> List<Optional<R>> each(List<T> items, Read<T, R> read) throws InterruptedException {
         int count = items.size();
@@ -87,7 +118,7 @@ final class IndexReads {
         long pending = left.getCount();
         long since = System.nanoTime();
         while (!left.await(CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
-            query.check();
+            check.run();
             if (left.getCount() < pending) {
                 pending = left.getCount();
                 since = System.nanoTime();

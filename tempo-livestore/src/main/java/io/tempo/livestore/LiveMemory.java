@@ -3,7 +3,7 @@ package io.tempo.livestore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The heap that a live-store holds for its tenants, and its limit. Thread-safe. */
-final class MemoryAccount {
+final class LiveMemory {
 
     /** However small the limit is, so much overhead does not stop the store. */
     private static final long MIN_OVERHEAD_LIMIT = 16 << 20;
@@ -15,7 +15,7 @@ final class MemoryAccount {
     private final AtomicLong writing = new AtomicLong();
     private final RetainedColumns retained = new RetainedColumns();
 
-    MemoryAccount(long limit) {
+    LiveMemory(long limit) {
         this.limit = limit;
     }
 

@@ -1,4 +1,4 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.frontend.index;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexCatalog;
@@ -20,32 +20,27 @@ import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
  * Finds and opens the index files of a query's blocks, and lets them exclude what cannot match.
- * With empty caches that takes three rounds of reads: catalogs, heads, pages. Thread-safe.
+ * With empty caches that takes three rounds of reads: catalogs, heads, pages. For the query's thread.
  */
-final class BlockSelector {
+public final class BlockSelector {
     private final IndexStore indexes;
+ private final IndexReads reads;
 
     /** A file that is still to be opened, and the blocks that it is expected to have. */
     private record Wanted(IndexEntry entry, List<BlockMeta> blocks) {}
 
-    BlockSelector(IndexStore indexes) {
+    public BlockSelector(IndexStore indexes, IndexReads reads) {
         this.indexes = indexes;
+        this.reads = reads;
     }
 
-    /** The stored blocks in the window of a task, without what indexes exclude. */
-    BlockSelection select(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
-        return select(session, task, _ -> true);
-    }
-
-    /** Likewise, of some blocks only. */
-    BlockSelection select(QuerySession session, Task.OfTables<?> task, Predicate<BlockMeta> wanted)
-            throws InterruptedException {
-        BlockSelection selection = open(session, task, wanted);
+    /** Those of some blocks that are in the window of a task, without what indexes exclude. */
+    public BlockSelection select(List<BlockMeta> stored, Task.OfTables<?> task) throws InterruptedException {
+        BlockSelection selection = open(stored, task);
         Condition condition = task.condition();
         selection.exclude(condition);
         if (task instanceof SearchTask && !condition.equals(Condition.ALWAYS)) {
@@ -54,48 +49,36 @@ final class BlockSelector {
         return selection;
     }
 
-    /** The stored blocks in the window of a task, with their index files; nothing is excluded. */
-    BlockSelection open(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
-        return open(session, task, _ -> true);
-    }
-
-    private BlockSelection open(
-            QuerySession session, Task.OfTables<?> task, Predicate<BlockMeta> wanted)
-            throws InterruptedException {
-        List<BlockMeta> blocks =
-                session.sources().stream()
-                        .flatMap(sources -> sources.blocks().stream())
-                        .filter(meta -> meta.overlaps(task.startNanos(), task.endNanos()))
-                        .filter(wanted)
-                        .toList();
+    /** Those in the window of a task, with their index files; nothing is excluded. */
+    public BlockSelection open(List<BlockMeta> stored, Task.OfTables<?> task) throws InterruptedException {
+        List<BlockMeta> blocks = stored.stream().filter(meta -> meta.overlaps(task.startNanos(), task.endNanos())).toList();
         Overlap overlap = task instanceof SeriesTask ? Overlap.SPAN_STARTS : Overlap.TRACES;
         Window window = new Window(task.startNanos(), task.endNanos(), overlap);
         if (!task.usesIndex()) {
-            return new BlockSelection(session.query(), indexes, blocks, window, "index=false");
+            return new BlockSelection(reads, indexes, blocks, window, "index=false");
         }
-        return open(session.query(), blocks, window);
+        return open( blocks, window);
     }
 
     /** Those of some blocks that may have spans of any of some traces. */
-    List<BlockMeta> withTraces(QueryContext query, List<BlockMeta> blocks, List<TraceId> ids)
+    public List<BlockMeta> withTraces( List<BlockMeta> blocks, List<TraceId> ids)
             throws InterruptedException {
-        BlockSelection selection = open(query, blocks, Window.NONE);
+        BlockSelection selection = open( blocks, Window.NONE);
         selection.exclude(
                 Conditions.anyOf(ids.stream().<Condition>map(Condition.HasTrace::new).toList()));
         return blocks.stream().filter(selection::isScanned).toList();
     }
 
-    private BlockSelection open(QueryContext query, List<BlockMeta> blocks, Window window)
+    private BlockSelection open( List<BlockMeta> blocks, Window window)
             throws InterruptedException {
-        BlockSelection selection = new BlockSelection(query, indexes, blocks, window, "no index");
-        IndexReads reads = new IndexReads(query);
-        List<BlockMeta> left = add(selection, reads, wanted(reads, blocks, catalog -> catalog));
-        add(selection, reads, wanted(reads, left, all -> all.without(IndexEntry::isDayFile)));
+        BlockSelection selection = new BlockSelection(reads, indexes, blocks, window, "no index");
+        List<BlockMeta> left = add(selection, wanted( blocks, catalog -> catalog));
+        add(selection, wanted( left, all -> all.without(IndexEntry::isDayFile)));
         return selection;
     }
 
     /** Opens files; returns the blocks of the day files that could not be opened. */
-    private List<BlockMeta> add(BlockSelection selection, IndexReads reads, List<Wanted> all)
+    private List<BlockMeta> add(BlockSelection selection, List<Wanted> all)
             throws InterruptedException {
         List<BlockMeta> left = new ArrayList<>();
         List<Wanted> wanted = withinMemory(all, selection);
@@ -112,8 +95,7 @@ final class BlockSelector {
         return left;
     }
 
-    private List<Wanted> wanted(
-            IndexReads reads, List<BlockMeta> blocks, UnaryOperator<IndexCatalog> usable)
+    private List<Wanted> wanted( List<BlockMeta> blocks, UnaryOperator<IndexCatalog> usable)
             throws InterruptedException {
         List<String> tenants = blocks.stream().map(BlockMeta::tenantId).distinct().toList();
         List<Optional<IndexCatalog>> catalogs =
@@ -145,11 +127,11 @@ final class BlockSelector {
         long bytes = 0;
         for (Wanted each : wanted) {
             bytes += Math.min(each.entry.size(), IndexFile.TAIL_BYTES);
-            if (bytes <= indexes.cacheBytes() / 2) {
+            if (reads.holdHeads(bytes)) {
                 kept.add(each);
             } else {
                 each.blocks.forEach(
-                        meta -> selection.scanned(meta, "the index cache is too small"));
+                        meta -> selection.scanned(meta, "the query has no memory for more index files"));
             }
         }
         return kept;

@@ -1,9 +1,6 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.job;
 
 import io.tempo.core.model.TenantId;
-import io.tempo.querier.job.Job;
-import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.Task;
 
 import java.util.Comparator;
 import java.util.List;
@@ -20,19 +17,19 @@ import java.util.stream.IntStream;
  */
 public record PlannedJob(Job job, String place, int rowGroup, long startNanos, long endNanos, long bytes) {
 
-    static final Comparator<PlannedJob> NEWEST_FIRST =
+    public static final Comparator<PlannedJob> NEWEST_FIRST =
             Comparator.comparingLong(PlannedJob::endNanos)
                     .reversed()
                     .thenComparing(PlannedJob::place)
                     .thenComparingInt(PlannedJob::rowGroup);
 
     /** A job on a place of which nobody knows which times it has: it comes first. */
-    static PlannedJob ofAnyTime(Job job, String place) {
+    public static PlannedJob ofAnyTime(Job job, String place) {
         return new PlannedJob(job, place, 0, Long.MIN_VALUE, Long.MAX_VALUE, 0);
     }
 
     /** A job on partitions of the span log. */
-    static PlannedJob of(Scope.Partitions partitions, TenantId tenant, Task<?> task) {
+    public static PlannedJob of(Scope.Partitions partitions, TenantId tenant, Task<?> task) {
         return ofAnyTime(new Job(tenant, task, partitions), partitions.name());
     }
 
@@ -42,7 +39,7 @@ public record PlannedJob(Job job, String place, int rowGroup, long startNanos, l
      *
      * @param most partitions of one job; at least 1
      */
-    List<PlannedJob> split(int most) {
+    public List<PlannedJob> split(int most) {
         if (!(job.scope() instanceof Scope.Partitions all) || !job.isSplittable()) {
             return List.of(this);
         }
@@ -56,7 +53,7 @@ public record PlannedJob(Job job, String place, int rowGroup, long startNanos, l
     }
 
     /** How many jobs it can be split into: its partitions, or 1. */
-    int pieces() {
+    public int pieces() {
         return Math.max(1, job.scope().partitionCount());
     }
 }

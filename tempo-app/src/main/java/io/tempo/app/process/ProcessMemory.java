@@ -1,0 +1,106 @@
+package io.tempo.app.process;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.config.Target;
+import io.tempo.core.memory.Heap;
+import io.tempo.core.memory.HeapBreaker;
+import io.tempo.core.memory.MemoryAccount;
+import io.tempo.core.memory.MemoryPool;
+import io.tempo.core.tasks.PeriodicTask;
+
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+
+/**
+ * The {@link MemoryPool} of a process, with the {@link MemoryShare}s of its target. Thread-safe.
+ */
+final class ProcessMemory implements AutoCloseable {
+
+    /** Of the old generation. A fuller one would be collected too often. */
+    private static final double USABLE = 0.85;
+
+    /** The heap of an idle server: its libraries, configuration and metrics. */
+    private static final long BASE_BYTES = 32 << 20;
+
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+
+    private final Target target;
+    private final boolean multitenant;
+    private final MeterRegistry metrics;
+    private final Heap heap = Heap.ofThisJvm();
+    private final long heapBytes = Runtime.getRuntime().maxMemory();
+    private final Map<MemoryShare, MemoryAccount> accounts = new ConcurrentHashMap<>();
+    private final MemoryPool pool;
+    private final PeriodicTask checks;
+    private volatile Runnable checkHeap = () -> {};
+
+    ProcessMemory(Target target, boolean multitenant, MeterRegistry metrics) {
+        this.target = target;
+        this.multitenant = multitenant;
+        this.metrics = metrics;
+        // A collector without fixed generations still needs room for young objects.
+        long usable = (long) (USABLE * Math.min(heap.oldCapacityBytes(), heapBytes * 8 / 9));
+        this.pool =
+                new MemoryPool(
+                        usable - Math.min(BASE_BYTES, usable / 4),
+                        bytes(MemoryShare.ANSWERS),
+                        metrics);
+        this.checks =
+                new PeriodicTask(
+                        "memory-pool",
+                        "checking the heap failed, will retry",
+                        metrics,
+                        this::check);
+    }
+
+    MemoryPool pool() {
+        return pool;
+    }
+
+    /** The limit of a use. */
+    long bytes(MemoryShare share) {
+        return (long) (heapBytes * share.of(target, multitenant));
+    }
+
+    /** The account of a use, which all of its users share. */
+    MemoryAccount account(MemoryShare share) {
+        return accounts.computeIfAbsent(
+                share, _ -> pool.account(share.name().toLowerCase(Locale.ROOT), bytes(share)));
+    }
+
+    /** Counts the bytes that the live-store holds, within {@link MemoryShare#LIVE_COLUMNS}. */
+    void countLiveColumns(LongSupplier bytes) {
+        pool.count("live_columns", bytes);
+    }
+
+    /** As {@link MemoryPool#addCache}. */
+    void addCache(MemoryShare share, LongConsumer resize) {
+        pool.addCache(bytes(share), resize);
+    }
+
+    void start() {
+        checks.start(CHECK_INTERVAL);
+    }
+
+    /** Adds a {@link HeapBreaker}; only for a process that has the JVM to itself. */
+    void watchHeap(Runnable onStall) {
+        HeapBreaker breaker = new HeapBreaker(pool, heap, onStall, metrics);
+        long began = System.nanoTime();
+        checkHeap = () -> breaker.check(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
+    }
+
+    private void check() {
+        checkHeap.run();
+        pool.rebalance();
+    }
+
+    @Override
+    public void close() {
+        checks.close();
+    }
+}

@@ -1,0 +1,22 @@
+package io.tempo.core.memory;
+
+/** The real heap, as the garbage collector reports it. */
+public interface Heap {
+
+    /** The heap of this JVM. */
+    static Heap ofThisJvm() {
+        return new JvmHeap();
+    }
+
+    /** Room for long-lived objects: the old generation, or the heap if it has no fixed one. */
+    long oldCapacityBytes();
+
+    /** How much of that was in use after its last collection, or now if that is less. */
+    long oldLiveBytes();
+
+    /** The time for which collections have paused the application so far. */
+    long pausedMillis();
+
+    /** Runs a full collection. */
+    void collect();
+}

@@ -1,0 +1,111 @@
+package io.tempo.core.memory;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.tasks.Warnings;
+
+/**
+ * Checks a {@link MemoryPool} against the real heap, since estimates always miss something. If a
+ * collection leaves the old generation nearly full, the breaker trips: caches are emptied and scans
+ * get no memory. After each further collection that leaves it full, the largest query is ended. For
+ * one thread.
+ */
+public final class HeapBreaker {
+
+    /** Of the old generation. */
+    private static final double FULL = 0.92;
+
+    /** Time for caches and ended queries to release their memory. */
+    private static final long RELEASE_MILLIS = 300;
+
+    /** The application runs this many times as long as the breaker's own collections take. */
+    private static final int COLLECTION_SPACING = 2;
+
+    /** A process is stalled if collections take this share of the time, for so long. */
+    private static final double STALLED = 0.9;
+
+    private static final long STALLED_MILLIS = 60_000;
+
+    /** Collections are counted when they end, so a shorter time says nothing. */
+    private static final long LEAST_WINDOW_MILLIS = 5_000;
+
+    private final MemoryPool pool;
+    private final Heap heap;
+    private final Runnable onStall;
+    private final Counter trips;
+    private final Warnings warnings = new Warnings(HeapBreaker.class);
+    private long collectAtMillis;
+    private long windowStartMillis;
+    private long pausedBeforeWindow;
+
+    /**
+     * A breaker that has not tripped.
+     *
+     * @param onStall runs when the process has spent a minute almost only in collections
+     */
+    public HeapBreaker(MemoryPool pool, Heap heap, Runnable onStall, MeterRegistry metrics) {
+        this.pool = pool;
+        this.heap = heap;
+        this.onStall = onStall;
+        this.pausedBeforeWindow = heap.pausedMillis();
+        this.trips =
+                Counter.builder("tempo_memory_breaker_trips")
+                        .description("Times that the heap was nearly full after a collection")
+                        .register(metrics);
+    }
+
+    /**
+     * Looks at the heap. To be called several times a second.
+     *
+     * @param nowMillis monotonic time since the breaker was created
+     */
+    public void check(long nowMillis) {
+        checkStall(nowMillis);
+        if (!pool.isHeapFull()) {
+            if (isFull()) {
+                trip(nowMillis);
+            }
+        } else if (!isFull()) {
+            pool.setHeapFull(false);
+        } else if (nowMillis >= collectAtMillis && pool.queries().hasQueries()) {
+            // Waiting scans allocate nothing, so no collection would show that there is room again.
+            long before = heap.pausedMillis();
+            heap.collect();
+            long pause = heap.pausedMillis() - before;
+            collectAtMillis =
+                    nowMillis + pause + Math.max(RELEASE_MILLIS, COLLECTION_SPACING * pause);
+            if (isFull()) {
+                pool.queries().endLargest();
+            }
+        }
+    }
+
+    private boolean isFull() {
+        return heap.oldLiveBytes() > FULL * heap.oldCapacityBytes();
+    }
+
+    private void trip(long nowMillis) {
+        long reserved = pool.capacity() - pool.unreserved() + pool.queries().jobBytes();
+        pool.setHeapFull(true);
+        collectAtMillis = nowMillis + RELEASE_MILLIS;
+        trips.increment();
+        warnings.warn(
+                "full",
+                "The heap is nearly full ({} of {} MiB, {} reserved): emptying the caches and"
+                        + " pausing scans. Raise -Xmx if this happens often",
+                heap.oldLiveBytes() >> 20,
+                heap.oldCapacityBytes() >> 20,
+                reserved >> 20);
+    }
+
+    private void checkStall(long nowMillis) {
+        long window = nowMillis - windowStartMillis;
+        long paused = heap.pausedMillis();
+        if (window >= LEAST_WINDOW_MILLIS && paused - pausedBeforeWindow < STALLED * window) {
+            windowStartMillis = nowMillis;
+            pausedBeforeWindow = paused;
+        } else if (window >= STALLED_MILLIS) {
+            onStall.run();
+        }
+    }
+}

@@ -1,0 +1,161 @@
+package io.tempo.core.memory;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+
+/**
+ * The heap of a process. Ingest, the metrics-generator and the backend have {@linkplain #account
+ * accounts} that they can always fill, {@linkplain QueryMemory queries} get the rest, and caches
+ * what is unused then. Thread-safe.
+ */
+public final class MemoryPool {
+
+    /** Caches shrink in steps of this fraction of their limits. */
+    private static final int CACHE_STEPS = 16;
+
+    private final long capacity;
+    private final MeterRegistry metrics;
+    private final List<LongSupplier> uses = new CopyOnWriteArrayList<>();
+    private final List<Cache> caches = new CopyOnWriteArrayList<>();
+    private final QueryMemory queries;
+    private volatile boolean heapFull;
+
+    /** The steps that caches may fill now. Written while this is locked. */
+    private volatile int cacheSteps = CACHE_STEPS;
+
+    private record Cache(long maxBytes, LongConsumer resize, BooleanSupplier inUse) {}
+
+    /**
+     * An empty pool.
+     *
+     * @param capacity bytes for all uses together
+     * @param answerBytes of these, the limit for answers to queries
+     */
+    public MemoryPool(long capacity, long answerBytes, MeterRegistry metrics) {
+        this.capacity = capacity;
+        this.metrics = metrics;
+        this.queries =
+                new QueryMemory(
+                        this, account("answers", answerBytes), account("results", answerBytes / 2));
+        measure("jobs", queries::jobBytes);
+        FunctionCounter.builder("tempo_memory_ended_queries", queries, QueryMemory::endedQueries)
+                .description("Queries that were ended because memory was short")
+                .register(metrics);
+        Gauge.builder("tempo_memory_capacity_bytes", () -> capacity)
+                .description("Heap for all uses and caches together")
+                .register(metrics);
+    }
+
+    /**
+     * Opens the account of a use.
+     *
+     * @param use its label in metrics
+     */
+    public MemoryAccount account(String use, long limitBytes) {
+        MemoryAccount account = new MemoryAccount(limitBytes);
+        count(use, account::reserved);
+        FunctionCounter.builder("tempo_memory_refusals", account, MemoryAccount::refusals)
+                .description("Requests for memory that exceeded the limit of their use")
+                .tag("use", use)
+                .register(metrics);
+        return account;
+    }
+
+    /**
+     * Counts a use that enforces its own limit.
+     *
+     * @param bytes called often and under the pool's locks, so it must not block
+     */
+    public void count(String use, LongSupplier bytes) {
+        uses.add(bytes);
+        measure(use, bytes);
+    }
+
+    private void measure(String use, LongSupplier bytes) {
+        Gauge.builder("tempo_memory_reserved_bytes", bytes::getAsLong)
+                .description("Heap that a use holds")
+                .tag("use", use)
+                .register(metrics);
+    }
+
+    /**
+     * Makes a cache give way to all other uses.
+     *
+     * @param resize sets its limit in bytes, and evicts what exceeds it
+     */
+    public void addCache(long maxBytes, LongConsumer resize) {
+        addCache(maxBytes, resize, () -> true);
+    }
+
+    /** Likewise, for a cache that is mostly empty and then takes no room from the others. */
+    public synchronized void addCache(long maxBytes, LongConsumer resize, BooleanSupplier inUse) {
+        caches.add(new Cache(maxBytes, resize, inUse));
+        resize.accept(maxBytes * cacheSteps / CACHE_STEPS);
+    }
+
+    public QueryMemory queries() {
+        return queries;
+    }
+
+    /** Bytes for all uses together. */
+    public long capacity() {
+        return capacity;
+    }
+
+    /** Adapts jobs and caches to the accounts. To be called several times a second. */
+    public void rebalance() {
+        queries.rebalance();
+        resizeCaches();
+    }
+
+    /** What the accounts leave to jobs and caches; may be negative. */
+    long unreserved() {
+        long bytes = capacity;
+        for (LongSupplier use : uses) {
+            bytes -= use.getAsLong();
+        }
+        return bytes;
+    }
+
+    /** Shrinks the caches before a job allocates what it has reserved. */
+    void makeRoom() {
+        if (fittingCacheSteps() < cacheSteps) {
+            resizeCaches();
+        }
+    }
+
+    private synchronized void resizeCaches() {
+        int steps = fittingCacheSteps();
+        if (steps != cacheSteps) {
+            cacheSteps = steps;
+            caches.forEach(cache -> cache.resize.accept(cache.maxBytes * steps / CACHE_STEPS));
+        }
+    }
+
+    /** Caches keep one step, since without footers every job would read them again. */
+    private int fittingCacheSteps() {
+        long wanted = 1;
+        for (Cache cache : caches) {
+            wanted += cache.inUse.getAsBoolean() ? cache.maxBytes : 0;
+        }
+        long free = unreserved() - queries.jobBytes();
+        return heapFull ? 0 : Math.clamp(CACHE_STEPS * free / wanted, 1, CACHE_STEPS);
+    }
+
+    boolean isHeapFull() {
+        return heapFull;
+    }
+
+    /** While the real heap is full, caches are empty and scans get no memory. */
+    void setHeapFull(boolean full) {
+        heapFull = full;
+        rebalance();
+    }
+}

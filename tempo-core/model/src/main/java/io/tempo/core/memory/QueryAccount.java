@@ -1,0 +1,95 @@
+package io.tempo.core.memory;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** All memory and processor time that one query uses in a process. Thread-safe. */
+public final class QueryAccount implements AutoCloseable {
+
+    /** A second of computing puts a query behind those that begin up to this much later. */
+    private static final int DELAY_FACTOR = 32;
+
+    private static final long MAX_DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    final QueryMemory memory;
+    final String tenant;
+
+    private final long beganNanos;
+    private final AtomicLong computedNanos = new AtomicLong();
+    private final AtomicLong reservations = new AtomicLong();
+
+    /** By purpose. Guarded by the lock of {@link #memory}. */
+    private final long[] held = new long[Purpose.values().length];
+
+    private final AtomicLong bytes = new AtomicLong();
+    private final AtomicLong peakBytes = new AtomicLong();
+    private volatile MemoryRefusedException refusal;
+
+    QueryAccount(QueryMemory memory, String tenant, long beganNanos) {
+        this.memory = memory;
+        this.tenant = tenant;
+        this.beganNanos = beganNanos;
+    }
+
+    /** A new, empty reservation. */
+    public Reservation reserve(Purpose purpose) {
+        return new Reservation(this, reservations.getAndIncrement(), purpose);
+    }
+
+    /**
+     * Checks that the query may continue.
+     *
+     * @throws MemoryRefusedException if it was ended for lack of memory
+     */
+    public void check() {
+        if (refusal != null) {
+            throw refusal;
+        }
+    }
+
+    /** Whether the query was ended for lack of memory. */
+    public boolean isEnded() {
+        return refusal != null;
+    }
+
+    /** The most bytes that all its reservations have held at a time. */
+    public long peakBytes() {
+        return peakBytes.get();
+    }
+
+    /** Adds time for which a job of the query had a processor. */
+    public void computed(long nanos) {
+        computedNanos.addAndGet(nanos);
+    }
+
+    /**
+     * Queries with a lower rank get memory and processors first. Short queries overtake long ones.
+     * Long ones run in order of arrival, so that few hold memory at a time, and none starves.
+     */
+    public long rank() {
+        return beganNanos + Math.min(MAX_DELAY_NANOS, DELAY_FACTOR * computedNanos.get());
+    }
+
+    long bytes() {
+        return bytes.get();
+    }
+
+    long held(Purpose purpose) {
+        return held[purpose.ordinal()];
+    }
+
+    void add(Purpose purpose, long more) {
+        held[purpose.ordinal()] += more;
+        peakBytes.accumulateAndGet(bytes.addAndGet(more), Math::max);
+    }
+
+    void end(MemoryRefusedException reason) {
+        refusal = reason;
+    }
+
+    /** The query is over. Its reservations count until they are closed. */
+    @Override
+    public void close() {
+        memory.closed(this);
+    }
+}

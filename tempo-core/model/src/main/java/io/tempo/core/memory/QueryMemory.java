@@ -1,0 +1,350 @@
+package io.tempo.core.memory;
+
+import io.tempo.core.model.TenantId;
+import io.tempo.core.tasks.Warnings;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Divides among queries what the other uses leave of a {@link MemoryPool}. Thread-safe.
+ *
+ * <p>Answers and results have fixed limits, and never wait. Jobs get the rest. They learn their
+ * size while they read, so they wait while they hold memory. That cannot deadlock: jobs stay within
+ * the share of their {@link Purpose}, except for one, the <em>leader</em>, which may take all that
+ * is free and so always ends. When memory is short:
+ *
+ * <ol>
+ *   <li>caches shrink;
+ *   <li>jobs wait, in the order of {@link QueryAccount#rank};
+ *   <li>waiting jobs give their memory to the leader, and start again;
+ *   <li>if the leader still does not fit, the largest query is ended.
+ * </ol>
+ */
+public final class QueryMemory {
+
+    /** A tenant or query may hold this many times the memory that it leaves to the others. */
+    private static final int RATIO = 3;
+
+    /** Of the pool: jobs get this much even if all accounts are full, which is rare and brief. */
+    private static final double LEAST_FOR_JOBS = 1.0 / 4;
+
+    private static final long CANCELLATION_CHECK_MILLIS = 100;
+
+    private static final Comparator<Request> ORDER =
+            Comparator.<Request>comparingLong(request -> request.rank)
+                    .thenComparingLong(request -> request.job.number);
+
+    private final MemoryPool pool;
+    private final MemoryAccount answers;
+    private final MemoryAccount results;
+    private final long originNanos = System.nanoTime();
+    private final Warnings warnings = new Warnings(QueryMemory.class);
+    private final AtomicLong jobBytes = new AtomicLong();
+
+    // Guarded by this.
+    private final long[] held = new long[Purpose.values().length];
+    private final Map<String, Long> answersByTenant = new HashMap<>();
+    private final Set<QueryAccount> running = new LinkedHashSet<>();
+    private final List<Request> waiting = new ArrayList<>();
+    private Reservation leader;
+    private long endedQueries;
+
+    /** A job's request for another size. */
+    private static final class Request {
+        final Reservation job;
+        final Purpose purpose;
+        final long bytes;
+        final CountDownLatch decided = new CountDownLatch(1);
+        boolean granted;
+
+        /** A copy, which does not change during a sort. */
+        long rank;
+
+        Request(Reservation job, Purpose purpose, long bytes) {
+            this.job = job;
+            this.purpose = purpose;
+            this.bytes = bytes;
+        }
+
+        boolean isDecided() {
+            return decided.getCount() == 0;
+        }
+    }
+
+    QueryMemory(MemoryPool pool, MemoryAccount answers, MemoryAccount results) {
+        this.pool = pool;
+        this.answers = answers;
+        this.results = results;
+    }
+
+    /** Opens the account of a query that begins now. */
+    public synchronized QueryAccount open(String tenant) {
+        QueryAccount query = new QueryAccount(this, tenant, System.nanoTime() - originNanos);
+        running.add(query);
+        return query;
+    }
+
+    synchronized void closed(QueryAccount query) {
+        running.remove(query);
+    }
+
+    /** The account of all answers, for those that are made without a query. */
+    public MemoryAccount answers() {
+        return answers;
+    }
+
+    /** The usual limit of one answer, in bytes. It does not depend on the load. */
+    public long maxAnswerBytes() {
+        return answers.limit() / 2;
+    }
+
+    /** The limit of an answer while it is the only one. */
+    public long maxSoleAnswerBytes() {
+        return Math.max(answers.limit(), pool.capacity() / 3);
+    }
+
+    /** Bytes that all queries hold. */
+    public long used() {
+        return answers.used() + results.used() + jobBytes();
+    }
+
+    long jobBytes() {
+        return jobBytes.get();
+    }
+
+    synchronized long endedQueries() {
+        return endedQueries;
+    }
+
+    synchronized boolean hasQueries() {
+        return !running.isEmpty();
+    }
+
+    synchronized boolean trySet(Reservation user, long bytes) {
+        long more = bytes - user.bytes;
+        if (more > 0 && !hasRoom(user, more)) {
+            return false;
+        }
+        force(user, bytes);
+        return true;
+    }
+
+    private boolean hasRoom(Reservation user, long more) {
+        QueryAccount query = user.query;
+        long own = query.held(user.purpose);
+        return switch (user.purpose) {
+            case ANSWER -> {
+                long ofHolder =
+                        query.tenant.equals(TenantId.SINGLE_TENANT.value())
+                                ? own
+                                : answersByTenant.getOrDefault(query.tenant, 0L);
+                yield answers.hasShare(more, ofHolder, RATIO)
+                        || (answers.used() == own && own + more <= maxSoleAnswerBytes())
+                        || answers.refuse();
+            }
+            case RESULT -> results.hasShare(more, own, RATIO);
+            case FETCH, SCAN, LOOKUP ->
+                    fits(new Request(user, user.purpose, user.bytes + more), room());
+        };
+    }
+
+    synchronized void force(Reservation user, long bytes) {
+        boolean shrinks = bytes < user.bytes;
+        set(user, user.purpose, bytes);
+        if (shrinks && user.purpose.isJob()) {
+            leader = user.equals(leader) ? null : leader;
+            rebalance();
+        }
+    }
+
+    private void set(Reservation user, Purpose purpose, long bytes) {
+        long more = bytes - user.bytes;
+        held[user.purpose.ordinal()] -= user.bytes;
+        user.query.add(user.purpose, -user.bytes);
+        user.purpose = purpose;
+        user.bytes = bytes;
+        held[purpose.ordinal()] += bytes;
+        user.query.add(purpose, bytes);
+        switch (purpose) {
+            case ANSWER -> {
+                answers.force(more);
+                answersByTenant.merge(user.query.tenant, more, Long::sum);
+                answersByTenant.remove(user.query.tenant, 0L);
+            }
+            case RESULT -> results.force(more);
+            case FETCH, SCAN, LOOKUP -> jobBytes.addAndGet(more);
+        }
+    }
+
+    void awaitSet(
+            Reservation job,
+            Purpose purpose,
+            long bytes,
+            Runnable beforeWaiting,
+            BooleanSupplier cancelled) {
+        if (!purpose.isJob() || bytes <= 0) {
+            throw new IllegalArgumentException(
+                    "expected a job's purpose and size, got " + purpose + " and " + bytes);
+        }
+        Request request = new Request(job, purpose, bytes);
+        try {
+            synchronized (this) {
+                waiting.add(request);
+                rebalance();
+            }
+            if (!request.isDecided()) {
+                beforeWaiting.run();
+                await(request, cancelled);
+            }
+        } finally {
+            withdraw(request);
+        }
+        job.query.check();
+        if (!request.granted) {
+            throw new MemoryRevokedException();
+        }
+        pool.makeRoom();
+    }
+
+    private static void await(Request request, BooleanSupplier cancelled) {
+        try {
+            while (!cancelled.getAsBoolean()) {
+                if (request.decided.await(CANCELLATION_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
+                    return;
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        throw new CancellationException("the query was cancelled");
+    }
+
+    private synchronized void withdraw(Request request) {
+        if (!request.granted) {
+            waiting.remove(request);
+            leader = request.job.equals(leader) ? null : leader;
+            rebalance();
+        }
+    }
+
+    /** Decides the requests that can be decided now. */
+    synchronized void rebalance() {
+        if (waiting.isEmpty()) {
+            return;
+        }
+        waiting.forEach(r -> r.rank = r.job.equals(leader) ? Long.MIN_VALUE : r.job.query.rank());
+        waiting.sort(ORDER);
+        long room = room();
+        boolean scansWait = pool.isHeapFull();
+        for (Request request : waiting) {
+            if (request.isDecided() || request.job.query.isEnded()) {
+                request.decided.countDown();
+            } else if (!scansWait || request.purpose == Purpose.LOOKUP) {
+                scansWait |= !tryGrant(request, room) && request.job.equals(leader);
+            }
+        }
+        waiting.removeIf(Request::isDecided);
+    }
+
+    /** The first request that does not fit its share becomes the leader, if there is none. */
+    private boolean tryGrant(Request request, long room) {
+        if (leader == null && !fits(request, room)) {
+            leader = request.job;
+        }
+        if (fits(request, room)) {
+            set(request.job, request.purpose, request.bytes);
+            request.granted = true;
+            request.decided.countDown();
+        } else if (request.job.equals(leader)) {
+            makeRoomForLeader(request, room);
+        }
+        return request.granted;
+    }
+
+    /** Bytes for all jobs. */
+    private long room() {
+        return Math.max((long) (pool.capacity() * LEAST_FOR_JOBS), pool.unreserved());
+    }
+
+    private boolean fits(Request request, long room) {
+        if (jobBytes() - request.job.bytes + request.bytes > room) {
+            return false;
+        }
+        Purpose purpose = request.purpose;
+        long others =
+                held[purpose.ordinal()] - heldBy(request.job, purpose) - heldBy(leader, purpose);
+        return request.job.equals(leader) || others + request.bytes <= room * purpose.share;
+    }
+
+    private static long heldBy(Reservation job, Purpose purpose) {
+        return job != null && job.purpose == purpose ? job.bytes : 0;
+    }
+
+    /** Running jobs end or come to wait, so only waiting ones can block the leader for good. */
+    private void makeRoomForLeader(Request request, long room) {
+        if (request.bytes > pool.capacity()) {
+            end(leader.query, MemoryRefusedException.tooLarge());
+        } else if (request.bytes > room) {
+            long wanted = leader.query.bytes() - leader.bytes + request.bytes;
+            // One at a time: what an ended query is about to release may be enough.
+            if (running.stream()
+                    .noneMatch(query -> query.isEnded() && query.held(Purpose.ANSWER) > 0)) {
+                end(
+                        largest().filter(query -> query.bytes() > wanted).orElse(leader.query),
+                        shortOfMemory());
+            }
+        } else {
+            long left = room - request.bytes;
+            for (Request other : waiting) {
+                if (!other.equals(request) && !other.isDecided() && other.job.bytes > 0) {
+                    left -= other.job.bytes;
+                    if (left < 0) {
+                        other.decided.countDown();
+                    }
+                }
+            }
+        }
+    }
+
+    /** Ends the largest query because the real heap is full. */
+    synchronized void endLargest() {
+        MemoryRefusedException reason =
+                running.size() == 1 ? MemoryRefusedException.tooLarge() : shortOfMemory();
+        largest().ifPresent(query -> end(query, reason));
+        rebalance();
+    }
+
+    private Optional<QueryAccount> largest() {
+        return running.stream()
+                .filter(query -> !query.isEnded())
+                .max(Comparator.comparingLong(QueryAccount::bytes));
+    }
+
+    private static MemoryRefusedException shortOfMemory() {
+        return MemoryRefusedException.overloaded(
+                "the server is short of memory, and this was its largest query");
+    }
+
+    private void end(QueryAccount query, MemoryRefusedException reason) {
+        query.end(reason);
+        endedQueries++;
+        waiting.stream().filter(r -> r.job.query.equals(query)).forEach(r -> r.decided.countDown());
+        warnings.warn(
+                "ended",
+                "Memory is short, ending a query of tenant {} that holds {} MiB",
+                query.tenant,
+                query.bytes() >> 20);
+    }
+}

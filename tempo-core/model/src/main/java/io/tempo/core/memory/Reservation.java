@@ -1,0 +1,54 @@
+package io.tempo.core.memory;
+
+import java.util.function.BooleanSupplier;
+
+/**
+ * Heap bytes that one user holds for a query. The user states its size before it allocates, and
+ * closing frees it. Thread-safe; one thread at a time may wait.
+ */
+public final class Reservation implements AutoCloseable {
+
+    final QueryAccount query;
+
+    /** Numbers the reservations of a query in the order of their creation. */
+    final long number;
+
+    // Guarded by the lock of QueryMemory.
+    Purpose purpose;
+    long bytes;
+
+    Reservation(QueryAccount query, long number, Purpose purpose) {
+        this.query = query;
+        this.number = number;
+        this.purpose = purpose;
+    }
+
+    /** Sets the size if there is room; never waits. A smaller size always succeeds. */
+    public boolean trySet(long size) {
+        return query.memory.trySet(this, size);
+    }
+
+    /**
+     * Sets the purpose and the size of a job's reservation, and waits until there is room. A thread
+     * must not wait while it holds another reservation of a job.
+     *
+     * @param beforeWaiting runs if there is no room now
+     * @throws MemoryRefusedException if the query was ended for lack of memory
+     * @throws MemoryRevokedException if the job must release what it holds; never if that is 0
+     * @throws java.util.concurrent.CancellationException if cancelled or interrupted meanwhile
+     */
+    public void awaitSet(
+            Purpose newPurpose, long size, Runnable beforeWaiting, BooleanSupplier cancelled) {
+        query.memory.awaitSet(this, newPurpose, size, beforeWaiting, cancelled);
+    }
+
+    /** Sets the size whatever the limits, for memory that is in use already. */
+    public void force(long size) {
+        query.memory.force(this, size);
+    }
+
+    @Override
+    public void close() {
+        force(0);
+    }
+}

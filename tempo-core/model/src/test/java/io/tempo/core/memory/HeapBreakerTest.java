@@ -1,0 +1,96 @@
+package io.tempo.core.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+
+final class HeapBreakerTest {
+
+    private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+    private final MemoryPool pool = new MemoryPool(800, 100, metrics);
+    private final TestHeap heap = new TestHeap();
+    private final AtomicBoolean stalled = new AtomicBoolean();
+    private final HeapBreaker breaker =
+            new HeapBreaker(pool, heap, () -> stalled.set(true), metrics);
+    private long nowMillis;
+
+    private static final class TestHeap implements Heap {
+        long reachable;
+        long measured;
+        long paused;
+
+        @Override
+        public long oldCapacityBytes() {
+            return 1000;
+        }
+
+        @Override
+        public long oldLiveBytes() {
+            return measured;
+        }
+
+        @Override
+        public long pausedMillis() {
+            return paused;
+        }
+
+        @Override
+        public void collect() {
+            measured = reachable;
+        }
+    }
+
+    private void pass(int seconds, long pausedMillisEach) {
+        for (int i = 0; i < seconds; i++) {
+            heap.paused += pausedMillisEach;
+            nowMillis += 1000;
+            breaker.check(nowMillis);
+        }
+    }
+
+    @Test
+    void aFullHeapEmptiesTheCachesThenStopsScansThenEndsTheLargestQuery() {
+        AtomicLong cache = new AtomicLong();
+        pool.addCache(160, cache::set);
+        QueryAccount small = pool.queries().open("t");
+        QueryAccount large = pool.queries().open("t");
+        large.reserve(Purpose.SCAN).force(50);
+        Runnable scan =
+                () -> small.reserve(Purpose.SCAN).awaitSet(Purpose.SCAN, 1, () -> {}, () -> true);
+        heap.reachable = 970;
+        heap.collect();
+
+        pass(1, 0);
+        assertThat(cache).hasValue(0);
+        assertThatThrownBy(scan::run).as("it would wait").isInstanceOf(CancellationException.class);
+        assertThat(large.isEnded()).isFalse();
+
+        pass(1, 0);
+        assertThat(large.isEnded()).isTrue();
+
+        heap.reachable = 300;
+        pass(2, 0);
+        assertThat(small.isEnded()).isFalse();
+        assertThat(cache).hasValue(160);
+        scan.run();
+    }
+
+    @Test
+    void onlyAWholeMinuteOfCollectionsIsAStall() {
+        pass(300, 800);
+        pass(50, 980);
+        pass(10, 0);
+        pass(50, 980);
+        assertThat(stalled).isFalse();
+
+        pass(20, 980);
+        assertThat(stalled).isTrue();
+    }
+}

@@ -1,0 +1,157 @@
+package io.tempo.core.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+@Timeout(60)
+final class MemoryPoolTest {
+
+    private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+    private final MemoryPool pool = new MemoryPool(3200, 1600, metrics);
+    private final QueryMemory queries = pool.queries();
+    private final MemoryAccount ingest = pool.account("ingest", 2000);
+
+    /** A job of a new query, which must get its memory without waiting. */
+    private Reservation job(Purpose purpose, long bytes) {
+        Reservation job = queries.open("t").reserve(purpose);
+        job.awaitSet(purpose, bytes, () -> {}, () -> true);
+        return job;
+    }
+
+    /** Returns once the scan is waiting. If it fails, it releases its memory as a job does. */
+    private static CompletableFuture<Void> waitFor(Reservation job, long bytes)
+            throws InterruptedException {
+        CountDownLatch waits = new CountDownLatch(1);
+        CompletableFuture<Void> granted =
+                CompletableFuture.runAsync(
+                        () -> job.awaitSet(Purpose.SCAN, bytes, waits::countDown, () -> false),
+                        Thread::startVirtualThread);
+        waits.await();
+        return granted.whenComplete(
+                (_, failure) -> {
+                    if (failure != null) {
+                        job.close();
+                    }
+                });
+    }
+
+    @Test
+    void cachesGiveWayToAccountsAndJobsAndGrowAgain() {
+        AtomicLong cache = new AtomicLong();
+        pool.addCache(1600, cache::set);
+        assertThat(ingest.tryAcquire(2000)).isTrue();
+        pool.rebalance();
+        assertThat(cache.get()).isBetween(1100L, 1200L);
+
+        try (Reservation _ = job(Purpose.SCAN, 1200)) {
+            assertThat(cache).as("before the job allocates").hasValue(100);
+        }
+        ingest.release(2000);
+        pool.rebalance();
+        assertThat(cache).hasValue(1600);
+    }
+
+    @Test
+    void queriesNeverTakeFromTheLimitOfIngest() {
+        job(Purpose.SCAN, 3200);
+
+        assertThat(ingest.tryAcquire(2000)).isTrue();
+        assertThat(ingest.tryAcquire(1)).isFalse();
+        assertThat(
+                        metrics.get("tempo_memory_refusals")
+                                .tag("use", "ingest")
+                                .functionCounter()
+                                .count())
+                .isOne();
+        assertThat(metrics.get("tempo_memory_reserved_bytes").tag("use", "jobs").gauge().value())
+                .isEqualTo(3200);
+    }
+
+    @Test
+    void lookupsAndShortQueriesPassScansThatWait() throws Exception {
+        Reservation first = job(Purpose.SCAN, 1200);
+        job(Purpose.SCAN, 1200);
+        QueryAccount slow = queries.open("t");
+        slow.computed(TimeUnit.SECONDS.toNanos(5));
+        CompletableFuture<Void> ofSlow = waitFor(slow.reserve(Purpose.SCAN), 1000);
+        Reservation quick = queries.open("t").reserve(Purpose.SCAN);
+        CompletableFuture<Void> ofQuick = waitFor(quick, 1000);
+
+        job(Purpose.LOOKUP, 500).close();
+        first.close();
+        ofQuick.get();
+        assertThat(slow.peakBytes()).isZero();
+
+        quick.close();
+        ofSlow.get();
+    }
+
+    @Test
+    void aWaitingJobGivesItsMemoryToTheLeader() throws Exception {
+        Reservation other = job(Purpose.SCAN, 1000);
+        Reservation leader = job(Purpose.SCAN, 2000);
+        CompletableFuture<Void> ofOther = waitFor(other, 3000);
+
+        leader.awaitSet(Purpose.SCAN, 3000, () -> {}, () -> false);
+
+        assertThatThrownBy(ofOther::get).hasCauseInstanceOf(MemoryRevokedException.class);
+        assertThat(queries.used()).isEqualTo(3000);
+    }
+
+    @Test
+    void aRefusalSaysWhetherARetryCanHelp() {
+        assertThat(ingest.tryAcquire(2000)).isTrue();
+
+        for (long bytes : List.of(3000L, 4000L)) {
+            assertThatThrownBy(() -> job(Purpose.SCAN, bytes))
+                    .hasMessageContaining("-Xmx")
+                    .isInstanceOfSatisfying(
+                            MemoryRefusedException.class,
+                            e -> assertThat(e.isRetryable()).isEqualTo(bytes == 3000));
+        }
+        job(Purpose.SCAN, 1200);
+    }
+
+    @Test
+    void theLargestQueryIsEndedAndNotTheOneThatAsks() throws Exception {
+        assertThat(ingest.tryAcquire(1200)).isTrue();
+        QueryAccount large = queries.open("t");
+        Reservation answer = large.reserve(Purpose.ANSWER);
+        assertThat(answer.trySet(1200)).isTrue();
+
+        CompletableFuture<Void> small = waitFor(queries.open("t").reserve(Purpose.SCAN), 1000);
+        assertThatThrownBy(large::check).hasMessageContaining("largest query");
+        pool.rebalance();
+        answer.close();
+        large.close();
+        pool.rebalance();
+
+        small.get();
+    }
+
+    @Test
+    void greedyTenantsLeaveRoomForTheAnswersOfOthers() {
+        assertThat(answerAll("a")).isEqualTo(1200);
+        assertThat(answerAll("b")).isEqualTo(300);
+        assertThat(answerAll("c")).isEqualTo(75);
+    }
+
+    private long answerAll(String tenant) {
+        long bytes = 0;
+        while (queries.open(tenant).reserve(Purpose.ANSWER).trySet(1)) {
+            bytes++;
+        }
+        return bytes;
+    }
+}

@@ -1,0 +1,172 @@
+package io.tempo.querier;
+
+import io.tempo.core.memory.Purpose;
+import io.tempo.core.memory.QueryAccount;
+import io.tempo.core.memory.Reservation;
+import io.tempo.core.parquet.ReadGate;
+import io.tempo.querier.job.JobControl;
+
+import java.util.concurrent.CancellationException;
+
+/**
+ * The memory and the processor of a job in this process. The job reads one table or place after the
+ * other. It reserves what it fetches, decodes and collects before it allocates that, and has a
+ * processor only while it computes. For one thread.
+ */
+final class RunningJob implements JobControl, ReadGate, AutoCloseable {
+
+    /** Memory is reserved in such steps. The first also covers the thread and a footer. */
+    static final long STEP_BYTES = 256 << 10;
+
+    /** The columns that are made of decoded pages take about half as much again. */
+    private static final double COLUMN_FACTOR = 1.5;
+
+    private final JobControl control;
+    private final QueryAccount query;
+    private final Processors processors;
+    private final long number;
+    private final Reservation memory;
+
+    private Purpose purpose = Purpose.FETCH;
+    private long reservedBytes;
+    private long answerBytes;
+    private long fetchedBytes;
+    private long decodedBytes;
+    private long expectedBytes;
+    private boolean needsProcessor;
+    private boolean hasProcessor;
+    private long computingSinceNanos;
+
+    RunningJob(JobControl control, QueryAccount query, Processors processors, long number) {
+        this.control = control;
+        this.query = query;
+        this.processors = processors;
+        this.number = number;
+        this.memory = query.reserve(purpose);
+    }
+
+    /**
+     * Begins a step of the work on a table or place, and waits for its turn.
+     *
+     * @param columnBytes reserved at once; more follows if the job decodes more
+     */
+    void begin(Purpose step, long columnBytes) {
+        purpose = step;
+        expectedBytes = columnBytes;
+        // Lookups are short, so they leave it to the operating system to share the processors.
+        needsProcessor = step != Purpose.LOOKUP;
+        reserve(neededBytes());
+        proceed();
+    }
+
+    /** Ends the work on a table or place: only the answer is kept. */
+    void end() {
+        needsProcessor = false;
+        releaseProcessor();
+        fetchedBytes = 0;
+        decodedBytes = 0;
+        expectedBytes = 0;
+        reservedBytes = Math.min(reservedBytes, answerBytes);
+        memory.force(reservedBytes);
+    }
+
+    @Override
+    public void beforeRead(long bytes) {
+        releaseProcessor();
+        fetchedBytes += bytes;
+        grow();
+        checkCancelled();
+    }
+
+    @Override
+    public void afterRead() {
+        proceed();
+    }
+
+    @Override
+    public void beforeDecode(long bytes) {
+        decodedBytes += bytes;
+        grow();
+        if (hasProcessor) {
+            countTime();
+            if (processors.isWantedBelow(query.rank())) {
+                releaseProcessor();
+            }
+        }
+        proceed();
+    }
+
+    @Override
+    public void hold(long bytes) {
+        answerBytes = bytes;
+        grow();
+        proceed();
+    }
+
+    private long neededBytes() {
+        long columns = Math.max(expectedBytes, (long) (COLUMN_FACTOR * decodedBytes));
+        return answerBytes + fetchedBytes + columns;
+    }
+
+    private void grow() {
+        if (neededBytes() > reservedBytes) {
+            reserve(neededBytes());
+        }
+    }
+
+    private void reserve(long bytes) {
+        long rounded = (bytes / STEP_BYTES + 1) * STEP_BYTES;
+        memory.awaitSet(purpose, rounded, this::releaseProcessor, control::isCancelled);
+        reservedBytes = rounded;
+    }
+
+    private void proceed() {
+        checkCancelled();
+        if (needsProcessor && !hasProcessor) {
+            processors.acquire(query, number, this::isCancelled);
+            hasProcessor = true;
+            computingSinceNanos = System.nanoTime();
+        }
+    }
+
+    private void checkCancelled() {
+        if (isCancelled()) {
+            throw new CancellationException("the job was cancelled");
+        }
+    }
+
+    private void countTime() {
+        long now = System.nanoTime();
+        query.computed(now - computingSinceNanos);
+        computingSinceNanos = now;
+    }
+
+    private void releaseProcessor() {
+        if (hasProcessor) {
+            hasProcessor = false;
+            countTime();
+            processors.release();
+        }
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return control.isCancelled() || query.isEnded();
+    }
+
+    @Override
+    public long floorNanos() {
+        return control.floorNanos();
+    }
+
+    @Override
+    public long maxAnswerBytes() {
+        return control.maxAnswerBytes();
+    }
+
+    @Override
+    public void close() {
+        releaseProcessor();
+        memory.close();
+    }
+}

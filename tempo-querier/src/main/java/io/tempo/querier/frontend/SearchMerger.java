@@ -1,0 +1,78 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.search.TopTraces;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.core.search.TracePosition;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SearchTask;
+
+import java.util.List;
+
+/** Keeps the traces that come first in the order of a search. */
+final class SearchMerger implements Merger {
+
+    /** Jobs on stored data that a search for the newest traces begins with. */
+    private static final int NEWEST_JOBS = 2;
+
+    private final SearchTask task;
+    private final TopTraces top;
+    private final SeenMoment seen;
+
+    SearchMerger(SearchTask task, TopTraces top, List<Sources> sources) {
+        this.task = task;
+        this.top = top;
+        this.seen = new SeenMoment(sources);
+    }
+
+    @Override
+    public void merge(PlannedJob job, JobResult result) {
+        Answer.Traces found = task.answerOf(result);
+        found.traces().forEach(top::add);
+        seen.add(job.job().scope(), found);
+    }
+
+    @Override
+    public long memoryBytes() {
+        return top.memoryBytes();
+    }
+
+    @Override
+    public boolean inOrder() {
+        return false;
+    }
+
+    @Override
+    public boolean needs(PlannedJob job) {
+        return top.mayGainFrom(job.endNanos());
+    }
+
+    @Override
+    public long floorNanos() {
+        return top.thresholdNanos();
+    }
+
+    /** The jobs on the newest data often have enough traces. */
+    @Override
+    public RampUp rampUp(List<PlannedJob> jobs) {
+        int ofAnyTime =
+                (int) jobs.stream().takeWhile(job -> job.endNanos() == Long.MAX_VALUE).count();
+        // Blocks that earlier pages have covered find nothing, and say nothing of the others.
+        long until =
+                task.after()
+                        .filter(_ -> task.order() == TraceOrder.NEWEST)
+                        .map(TracePosition::startNanos)
+                        .orElse(Long.MAX_VALUE);
+        return new RampUp(
+                ofAnyTime + NEWEST_JOBS,
+                RampUp.PATIENCE,
+                job -> job.job().scope().isStored() && job.startNanos() <= until,
+                () -> (double) top.size() / task.candidates());
+    }
+
+    /** The moment up to which the search has seen all spans that arrived. */
+    long moment() {
+        return seen.orElse(task.since());
+    }
+}

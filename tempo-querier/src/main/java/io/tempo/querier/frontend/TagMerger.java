@@ -1,0 +1,135 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.search.TagNames;
+import io.tempo.core.search.TagValues;
+import io.tempo.querier.frontend.index.BlockSelection;
+import io.tempo.querier.frontend.index.IndexedTags;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.TagNamesTask;
+import io.tempo.querier.job.TagValuesTask;
+import io.tempo.querier.job.Task;
+
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Collects tag names or values, in order, since a limit keeps those that were seen first.
+ *
+ * @param <C> the collection
+ */
+abstract class TagMerger<C> implements Merger {
+
+    /** Jobs to begin with; they may reach the limit. */
+    private static final int FIRST_JOBS = 4;
+
+    final C found;
+    private final Task.OfTables<?> task;
+
+    private TagMerger(Task.OfTables<?> task, C found) {
+        this.task = task;
+        this.found = found;
+    }
+
+    /** Adds what indexes have, and takes those row groups out of the selection. */
+    abstract void addIndexed(BlockSelection selection) throws InterruptedException;
+
+    abstract boolean isFull();
+
+    /** Asks the indexes, and scans what they cannot answer. */
+    static <C> QueryFrontend.TagAnswer<C> answer(
+            QuerySession session,
+            Supplier<TagMerger<C>> empty,
+            PartialAnswers<QueryFrontend.TagAnswer<C>> partial)
+            throws InterruptedException {
+        // The tenant's limits bound the answer, and an operator may have lifted them.
+        session.allowLargeAnswer();
+        TagMerger<C> tags = empty.get();
+        BlockSelection selection = session.select(tags.task);
+        tags.addIndexed(selection);
+        if (!selection.hasAnswers()) {
+            return tags.scan(session, selection, partial);
+        }
+        QueryFrontend.TagAnswer<C> answer =
+                tags.scan(session, selection, PartialAnswers.unwanted());
+        // An answer that is cut has the newest tags, in an order that only a scan knows.
+        return tags.isFull()
+                ? empty.get().scan(session, session.select(tags.task), partial)
+                : answer;
+    }
+
+    private QueryFrontend.TagAnswer<C> scan(
+            QuerySession session,
+            BlockSelection selection,
+            PartialAnswers<QueryFrontend.TagAnswer<C>> partial)
+            throws InterruptedException {
+        var config = session.config().search();
+        Supplier<QueryFrontend.TagAnswer<C>> soFar =
+                () -> new QueryFrontend.TagAnswer<>(found, session.work());
+        session.hold(memoryBytes());
+        session.run(
+                session.jobs(task, selection, config.targetBytesPerJob()),
+                this,
+                config.concurrentJobs(),
+                _ -> partial.changed(soFar));
+        return soFar.get();
+    }
+
+    @Override
+    public boolean needs(PlannedJob job) {
+        return !isFull();
+    }
+
+    @Override
+    public RampUp rampUp(List<PlannedJob> jobs) {
+        return RampUp.ofStored(FIRST_JOBS, () -> isFull() ? 1 : 0);
+    }
+
+    static TagMerger<TagNames> of(TagNamesTask task) {
+        return new TagMerger<>(task, task.collector()) {
+            @Override
+            void addIndexed(BlockSelection selection) throws InterruptedException {
+                IndexedTags.collect(selection, task.filter(), found);
+            }
+
+            @Override
+            boolean isFull() {
+                return found.isFull();
+            }
+
+            @Override
+            public void merge(PlannedJob job, JobResult result) {
+                found.addAll(task.answerOf(result).names());
+            }
+
+            @Override
+            public long memoryBytes() {
+                return found.memoryBytes();
+            }
+        };
+    }
+
+    static TagMerger<TagValues> of(TagValuesTask task) {
+        return new TagMerger<>(task, task.collector()) {
+            @Override
+            void addIndexed(BlockSelection selection) throws InterruptedException {
+                IndexedTags.collect(selection, task.filter(), found);
+            }
+
+            @Override
+            boolean isFull() {
+                return found.isFull();
+            }
+
+            @Override
+            public void merge(PlannedJob job, JobResult result) {
+                found.addAll(task.answerOf(result).values());
+            }
+
+            @Override
+            public long memoryBytes() {
+                return found.memoryBytes();
+            }
+        };
+    }
+}
