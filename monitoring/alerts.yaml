@@ -52,9 +52,25 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Block-builders are more than 15 minutes behind"
+      - alert: TempoPartitionNotStored
+        expr: >-
+          max by (job, partition) (tempo_live_store_unstored_age_seconds) > 1800
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Spans of partition {{ $labels.partition }} have waited half an hour for a block-builder"
+      # A loss is often found at a start, before the first scrape. increase() is then 0, so new series count, too.
+      - alert: TempoTopicRecreated
+        expr: >-
+          sum by (job) (increase(tempo_block_builder_recreated_partitions_total[15m]) > 0
+          or (tempo_block_builder_recreated_partitions_total > 0 unless tempo_block_builder_recreated_partitions_total offset 15m))
+        labels: {severity: critical}
+        annotations:
+          summary: "The topic was deleted and created again; spans that were in no block are lost"
       - alert: TempoRecordsLost
         expr: >-
-          sum by (job, reason) (increase(tempo_block_builder_records_dropped_total[15m])) > 0
+          sum by (job, reason) (increase(tempo_block_builder_records_dropped_total[15m]) > 0
+          or (tempo_block_builder_records_dropped_total > 0 unless tempo_block_builder_records_dropped_total offset 15m))
         labels: {severity: critical}
         annotations:
           summary: "Records of Kafka are in no block: {{ $labels.reason }}"
@@ -195,7 +211,8 @@ groups:
           summary: "The log of a dead instance cannot be recovered"
       - alert: TempoPeerSpansLost
         expr: >-
-          sum by (job) (increase(tempo_peers_log_lost_objects_total[1h])) > 0
+          sum by (job) (increase(tempo_peers_log_lost_objects_total[1h]) > 0
+          or (tempo_peers_log_lost_objects_total > 0 unless tempo_peers_log_lost_objects_total offset 1h))
         labels: {severity: critical}
         annotations:
           summary: "A takeover could not recover all acknowledged spans"

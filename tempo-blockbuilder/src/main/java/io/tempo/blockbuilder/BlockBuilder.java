@@ -40,6 +40,9 @@ import java.util.function.Function;
  *       session's timeout. Membership is static, by {@code instance_id}.
  * </ul>
  *
+ * <p>In the first two cases it also takes a share of the partitions that no running block-builder
+ * has ({@link PartitionClaims}).
+ *
  * <p>Offsets are committed to the same group in all cases ({@link
  * io.tempo.core.ingest.kafka.ConsumerGroups#blockBuilders}), so the way of assignment can be
  * changed while all block-builders are down. Those with fixed partitions and members of the group

@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
+import org.apache.kafka.common.Uuid;
 
 import java.time.Duration;
 
@@ -23,12 +24,16 @@ final class BlockBuilderMetrics {
     final Counter recordsWithoutTenant;
     final Counter unreadableRecords;
     final Counter deletedRecords;
+    final Counter recreatedPartitions;
     final Counter sectionFailures;
     final Counter ticks;
     final DistributionSummary flushSize;
 
     /** Bytes of the records of a section that was held in memory. */
     final DistributionSummary sectionBytes;
+
+    private Uuid backlogTopic;
+    private long backlog;
 
     /** What is measured for one partition. */
     static final class OfPartition {
@@ -66,10 +71,18 @@ final class BlockBuilderMetrics {
         recordsWithoutTenant = dropped("invalid_tenant");
         unreadableRecords = dropped("unreadable_batch");
         deletedRecords = dropped("deleted");
+        recreatedPartitions = registry.counter(PREFIX + "recreated_partitions_total");
         sectionFailures = registry.counter(PREFIX + "section_failures_total");
         ticks = registry.counter(PREFIX + "ticks_total");
         flushSize = Histograms.blockSizes(PREFIX + "flush_size_bytes").register(registry);
         sectionBytes = Histograms.blockSizes(PREFIX + "section_bytes").register(registry);
+    }
+
+    /** Notes how many records are in no block. Those of a former topic count as dropped. */
+    synchronized void backlog(Uuid topic, long records) {
+        dropped("topic_recreated").increment(topic.equals(backlogTopic) ? 0 : backlog);
+        backlogTopic = topic;
+        backlog = records;
     }
 
     private Counter dropped(String reason) {

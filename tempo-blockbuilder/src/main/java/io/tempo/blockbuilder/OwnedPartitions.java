@@ -54,6 +54,9 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
     private final BlockBuilderMetrics metrics;
     private final PartitionLag lag;
     private final Map<Integer, OwnedPartition> owned = new TreeMap<>();
+    /** Empty if Kafka assigns the partitions. */
+    private final Optional<PartitionClaims> claims;
+
     private long updatedMillis;
 
     OwnedPartitions(
@@ -71,6 +74,9 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         this.clock = clock;
         this.metrics = metrics;
         this.lag = lag;
+        this.claims =
+                settings.partitions()
+                        .map(_ -> new PartitionClaims(settings, objects, clock.instant()));
     }
 
     /** Begins to read: as a member of the group, or the partitions that are configured. */
@@ -119,6 +125,13 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
 
     /** Lets time pass, in which partitions may come and go. */
     void idle(Duration most) throws InterruptedException {
+        if (claims.isPresent()) {
+            reader.assign(claims.get().partitions(admin.partitions(), clock.instant()), this);
+            if (owned.isEmpty()) {
+                Thread.sleep(most);
+                return;
+            }
+        }
         try {
             reader.poll(most);
         } catch (OffsetOutOfRangeException e) {
@@ -142,7 +155,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
 
     /** Asks which partitions are ours now, and where they end. */
     void update() throws InterruptedException {
-        if (!owned.isEmpty()) {
+        if (!owned.isEmpty() || claims.isPresent()) {
             admin.askTopic();
         }
         idle(Duration.ZERO);
@@ -156,6 +169,8 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         for (OwnedPartition p : owned.values()) {
             lag.update(p.number(), p.lagOfSpans(), p.behind(nowMillis));
         }
+        metrics.backlog(
+                admin.topic(), owned.values().stream().mapToLong(OwnedPartition::lagOfSpans).sum());
         updatedMillis = nowMillis;
     }
 
@@ -294,6 +309,9 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
             return;
         }
         long next = found.get().offset();
+        if (!fromCommit) {
+            countLoss(partition, 0, next);
+        }
         Optional<BlocksKnown> known =
                 fromCommit ? BlocksKnown.parse(committed.metadata()) : Optional.empty();
         partition.reset(found.get(), times(next, known));
@@ -440,18 +458,52 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
             return false;
         }
         long first = beginning.get();
-        if (first > partition.idleEnd()) {
-            metrics.deletedRecords.increment(Math.max(0, first - partition.nextOffset()));
+        countLoss(partition, partition.nextOffset(), first);
+        partition.reset(new OffsetAndMetadata(first), times(first, Optional.empty()));
+        reader.release(partition.log());
+        return true;
+    }
+
+    /**
+     * Reports records that are gone before they were in blocks. The checkpoint keeps the next start
+     * from reporting them again.
+     *
+     * @param from the first offset that is in no block
+     * @param first the first offset that Kafka has
+     */
+    private void countLoss(OwnedPartition partition, long from, long first) {
+        String topicId = admin.topic().toString();
+        PartitionCheckpoint stored = partition.checkpoint();
+        boolean recreated = stored != null && !stored.topicId().equals(topicId);
+        long withoutSpans = stored == null || recreated ? 0 : stored.idleEnd();
+        long lostFrom = Math.max(from, Math.max(withoutSpans, partition.idleEnd()));
+        if (recreated) {
+            metrics.recreatedPartitions.increment();
+            LOG.error(
+                    "topic {} was recreated: any spans of its former partition {} from offset {}"
+                            + " on are lost",
+                    settings.kafka().topic(),
+                    partition.number(),
+                    stored.idleEnd());
+        }
+        if (first > lostFrom) {
+            metrics.deletedRecords.increment(first - lostFrom);
             LOG.error(
                     "data loss in partition {}: Kafka deleted the records from offset "
                             + "{} to {} before they were in blocks; raise the topic's retention",
                     partition.number(),
-                    partition.nextOffset(),
+                    lostFrom,
                     first);
+        } else if (!recreated) {
+            return;
         }
-        partition.reset(new OffsetAndMetadata(first), times(first, Optional.empty()));
-        reader.release(partition.log());
-        return true;
+        partition.checkpoint(new PartitionCheckpoint(topicId, from, first));
+        try {
+            partition.checkpoint().write(objects, settings.kafka().topic(), partition.number());
+        } catch (IOException e) {
+            partition.checkpoint(null);
+            LOG.warn("the next start may report this loss again: {}", e.getMessage());
+        }
     }
 
     @Override

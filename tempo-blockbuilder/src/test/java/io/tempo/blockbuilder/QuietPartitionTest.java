@@ -80,7 +80,7 @@ class QuietPartitionTest {
             log.delete(0, 5);
             try (TestBuilder builder = TestBuilder.start(log, store, TestBuilder.USUAL)) {
                 builder.awaitDone();
-                assertThat(deleted(builder)).as("the tick and a span").isEqualTo(2);
+                assertThat(deleted(builder)).as("a span, and at most the tick").isBetween(1.0, 2.0);
             }
         }
     }

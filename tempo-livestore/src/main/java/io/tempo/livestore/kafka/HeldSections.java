@@ -34,6 +34,9 @@ final class HeldSections {
         final Section section;
         long lastMillis = Long.MIN_VALUE;
 
+        /** When its first spans were written; the maximum while it has only ticks. */
+        long firstSpansMillis = Long.MAX_VALUE;
+
         /** Where the next section begins; not known of the last. */
         long endOffset = Long.MAX_VALUE;
 
@@ -74,6 +77,23 @@ final class HeldSections {
     synchronized void add(long arrivalMillis) {
         Held last = sections.getLast();
         last.lastMillis = Math.max(last.lastMillis, arrivalMillis);
+    }
+
+    /** A record of the last section, written at this time, has spans. */
+    synchronized void addSpans(long arrivalMillis) {
+        Held last = sections.getLast();
+        last.firstSpansMillis = Math.min(last.firstSpansMillis, arrivalMillis);
+    }
+
+    /** The age of the oldest spans from an offset on; zero if there are none. */
+    synchronized Duration ageFrom(long offset, Instant now) {
+        long oldest = now.toEpochMilli();
+        for (Held held : sections) {
+            if (held.section.firstOffset() >= offset) {
+                oldest = Math.min(oldest, held.firstSpansMillis);
+            }
+        }
+        return Duration.ofMillis(now.toEpochMilli() - oldest);
     }
 
     /**

@@ -79,6 +79,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     private final CatchUp catchUp;
     private final PartitionLag lag;
     private final MultiGauge ownedGauge;
+    private final MultiGauge unstoredGauge;
     private final UnreadableRecords unreadable;
     private final Counter unreadableBatches;
     private final Clock clock;
@@ -130,6 +131,10 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         this.watch = new LogWatch(settings, admin, clock);
         this.catchUp = new CatchUp(settings, clock, registry);
         this.lag = new PartitionLag(settings.group(), registry);
+        this.unstoredGauge =
+                MultiGauge.builder("tempo_live_store_unstored_age_seconds")
+                        .description("Age of the oldest spans that no block-builder has stored")
+                        .register(registry);
         this.ownedGauge =
                 MultiGauge.builder("tempo_live_store_partition_owned")
                         .tag("zone", settings.group())
@@ -342,9 +347,22 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         }
     }
 
+    private MultiGauge.Row<?> unstoredRow(int partition) {
+        return MultiGauge.Row.of(
+                Tags.of("partition", Integer.toString(partition)),
+                () -> {
+                    OwnedPartition owned = partitions.get(partition);
+                    long inBlocks = watch.inBlocks(partition).orElse(0);
+                    return owned == null
+                            ? 0
+                            : owned.sections().ageFrom(inBlocks, clock.instant()).toSeconds();
+                });
+    }
+
     private void tellLag(List<OwnedPartition> owned) {
         Duration interval = settings.kafka().consumerGroupLagMetricUpdateInterval();
         lag.retain(Set.copyOf(partitions.keySet()));
+        unstoredGauge.register(partitions.keySet().stream().map(this::unstoredRow).toList());
         ownedGauge.register(
                 partitions.keySet().stream()
                         .map(p -> MultiGauge.Row.of(Tags.of("partition", p.toString()), () -> 1))

@@ -201,6 +201,7 @@ final class OwnedPartition implements AutoCloseable {
             Optional<SpanLogDecoder.Decoded> decoded = decoder.decode(record);
             if (decoded.isPresent()) {
                 store.push(decoded.get().tenant(), decoded.get().content().spans(), arrival);
+                sections.addSpans(arrival);
             }
             return true;
         } catch (IngestBackpressureException | OutOfMemoryError e) {

@@ -78,4 +78,13 @@ class HeldSectionsTest {
         assertThat(held.takeOld(almost.plusMillis(1), 0)).containsExactly(section(0));
         assertThat(HeldSections.LONGEST).isLessThan(RecentPartitions.KEPT_AT_MOST);
     }
+
+    @Test
+    void onlySpansThatAreInNoBlockHaveAnAge() {
+        begin(0, T0);
+        held.addSpans(T0.toEpochMilli());
+        begin(5, T0.plusSeconds(60)); // a tick
+        assertThat(held.ageFrom(0, T0.plusSeconds(90))).hasSeconds(90);
+        assertThat(held.ageFrom(5, T0.plusSeconds(90))).isZero();
+    }
 }

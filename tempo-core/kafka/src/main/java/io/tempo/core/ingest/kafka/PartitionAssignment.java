@@ -32,7 +32,6 @@ final class PartitionAssignment {
     /** The partitions that are to be read, if no group assigns them. */
     private List<Integer> fixed = List.of();
 
-    private int existing;
     private volatile boolean known;
 
     /**
@@ -55,10 +54,22 @@ final class PartitionAssignment {
         consumer.subscribe(List.of(topic), new Membership());
     }
 
-    void assign(List<Integer> wanted, SpanLogListener told) {
+    /** Changes the assignment to those of the wanted partitions that are below {@code count}. */
+    void assign(List<Integer> wanted, int count, SpanLogListener told) {
         listener = told;
-        fixed = wanted;
-        update();
+        List<Integer> existing = wanted.stream().filter(p -> p < count).toList();
+        if (known && existing.equals(fixed)) {
+            return;
+        }
+        if (existing.size() < wanted.size()) {
+            LOG.warn(
+                    "topic {} has {} partitions, so some of {} do not exist", topic, count, wanted);
+        }
+        fixed = existing;
+        List<TopicPartition> names = fixed.stream().map(p -> new TopicPartition(topic, p)).toList();
+        drop(consumer.assignment().stream().filter(name -> !names.contains(name)).toList());
+        consumer.assign(names);
+        begin(names.stream().filter(name -> !partitions.containsKey(name.partition())).toList());
         known = true;
     }
 
@@ -82,30 +93,6 @@ final class PartitionAssignment {
                 .map(name -> partitions.get(name.partition()))
                 .filter(Objects::nonNull)
                 .toList();
-    }
-
-    /** Checks whether configured partitions that were missing exist now. */
-    void update() {
-        if (partitions.size() == fixed.size() || fixed.isEmpty()) {
-            return;
-        }
-        int now = consumer.partitionsFor(topic).size();
-        if (now == existing) {
-            return;
-        }
-        existing = now;
-        List<TopicPartition> found =
-                fixed.stream().filter(p -> p < now).map(p -> new TopicPartition(topic, p)).toList();
-        if (found.size() < fixed.size()) {
-            LOG.warn(
-                    "topic {} has {} partitions, so some of the configured partitions "
-                            + "{} do not exist",
-                    topic,
-                    now,
-                    fixed);
-        }
-        consumer.assign(found);
-        begin(found.stream().filter(name -> !partitions.containsKey(name.partition())).toList());
     }
 
     private final class Membership implements ConsumerRebalanceListener {

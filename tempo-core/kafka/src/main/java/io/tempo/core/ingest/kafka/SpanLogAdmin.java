@@ -121,6 +121,12 @@ public final class SpanLogAdmin implements AutoCloseable {
         return known == null ? null : known.id();
     }
 
+    /** The topic's number of partitions at the last lookup; 0 before the first. */
+    public int partitions() {
+        SpanLogTopic known = topic;
+        return known == null ? 0 : known.partitions();
+    }
+
     // ---- offsets ----
 
     /**

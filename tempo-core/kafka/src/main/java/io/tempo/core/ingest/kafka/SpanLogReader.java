@@ -125,9 +125,12 @@ public final class SpanLogReader implements AutoCloseable {
         assignment.join(listener);
     }
 
-    /** Reads those of these partitions that exist, without a group assignment. */
+    /**
+     * Reads those of these partitions that existed at the last lookup of the topic, and no others,
+     * without a group assignment. Do not poll while there is none.
+     */
     public void assign(List<Integer> wanted, SpanLogListener listener) {
-        assignment.assign(wanted, listener);
+        assignment.assign(wanted, admin.partitions(), listener);
     }
 
     private void forget(LogPartition gone) {
@@ -196,7 +199,6 @@ public final class SpanLogReader implements AutoCloseable {
      */
     public void poll(Duration most) {
         beginAnewInAnotherTopic();
-        assignment.update();
         if (rebalance) {
             rebalance = false;
             consumer.enforceRebalance("a partition has no owner");

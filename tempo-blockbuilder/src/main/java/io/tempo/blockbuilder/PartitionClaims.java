@@ -1,0 +1,147 @@
+package io.tempo.blockbuilder;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.collect.Comparators;
+
+import io.tempo.core.json.Json;
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectStore;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Divides the partitions that are configured for no running block-builder among those that run.
+ * Distributors write to all partitions, and Kafka does not know consumers with fixed ones.
+ *
+ * <p>Each renews its entry in {@code span-log.<topic>.block-builders.json}: {@code {"<instance>":
+ * {"renewed": <unix milliseconds>, "partitions": […]}}}. An entry that an observer has seen
+ * unchanged for five intervals is removed, so no clocks are compared. Writes are unconditional: a
+ * lost renewal at worst gives a partition two block-builders for a while, which write the same
+ * blocks. Not thread-safe.
+ */
+final class PartitionClaims {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionClaims.class);
+
+    private static final Duration SHORTEST_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration LONGEST_INTERVAL = Duration.ofMinutes(1);
+    private static final int SILENT_INTERVALS = 5;
+
+    private record Claim(JsonNode entry, Instant seenSince) {}
+
+    private final ObjectStore objects;
+    private final String key;
+    private final String instance;
+    private final List<Integer> configured;
+    private final Duration interval;
+    private final NavigableMap<String, Claim> claims = new TreeMap<>();
+    private final Instant started;
+
+    private Instant renewed = Instant.EPOCH;
+    private List<Integer> adopted = List.of();
+
+    PartitionClaims(BlockBuilderSettings settings, ObjectStore objects, Instant now) {
+        this.objects = objects;
+        this.key = "span-log." + settings.kafka().topic() + ".block-builders.json";
+        this.instance = settings.instanceId();
+        this.configured = settings.partitions().orElseThrow();
+        Duration cycle = Comparators.max(SHORTEST_INTERVAL, settings.size().cycle());
+        // Different intervals keep two instances from overwriting each other every time.
+        this.interval =
+                Comparators.min(LONGEST_INTERVAL, cycle)
+                        .minusMillis(Math.floorMod(instance.hashCode() * 617, 2_000));
+        this.started = now;
+    }
+
+    /**
+     * The configured and the adopted partitions. Renews the claim if that is due.
+     *
+     * @param count of the topic's partitions
+     */
+    List<Integer> partitions(int count, Instant now) {
+        if (Duration.between(renewed, now).abs().compareTo(interval) >= 0) {
+            renewed = now;
+            try {
+                renew(now);
+                // Instances that start together need time to appear.
+                adopt(isLongAgo(started, now) ? shareOfUnclaimed(count) : List.of());
+            } catch (IOException e) {
+                LOG.warn("cannot update {}, will retry: {}", key, e.getMessage());
+            }
+        }
+        List<Integer> all = new ArrayList<>(configured);
+        all.addAll(adopted);
+        return all;
+    }
+
+    private boolean isLongAgo(Instant time, Instant now) {
+        return !now.isBefore(time.plus(interval.multipliedBy(SILENT_INTERVALS)));
+    }
+
+    private void renew(Instant now) throws IOException {
+        ObjectNode entries = read();
+        ArrayNode own =
+                entries.putObject(instance)
+                        .put("renewed", now.toEpochMilli())
+                        .putArray("partitions");
+        configured.forEach(own::add);
+        entries.forEachEntry(
+                (name, entry) ->
+                        claims.merge(
+                                name,
+                                new Claim(entry, now),
+                                (known, found) -> known.entry.equals(entry) ? known : found));
+        claims.values().removeIf(claim -> isLongAgo(claim.seenSince, now));
+        objects.put(key, Json.MAPPER.writeValueAsBytes(entries.retain(claims.keySet())));
+    }
+
+    private ObjectNode read() throws IOException {
+        try {
+            if (Json.MAPPER.readTree(objects.get(key)) instanceof ObjectNode entries) {
+                return entries;
+            }
+        } catch (NoSuchObjectException | JsonProcessingException e) {
+            LOG.debug("{} is written anew", key, e);
+        }
+        return Json.MAPPER.createObjectNode();
+    }
+
+    private List<Integer> shareOfUnclaimed(int count) {
+        Set<Integer> claimed = new HashSet<>();
+        for (Claim claim : claims.values()) {
+            claim.entry.path("partitions").forEach(number -> claimed.add(number.asInt()));
+        }
+        List<Integer> share = new ArrayList<>();
+        for (int p = claims.headMap(instance).size(); p < count; p += claims.size()) {
+            if (!claimed.contains(p)) {
+                share.add(p);
+            }
+        }
+        return share;
+    }
+
+    private void adopt(List<Integer> share) {
+        if (!share.isEmpty() && !share.equals(adopted)) {
+            LOG.warn(
+                    "also building blocks of partitions {}, which are configured for no running"
+                        + " block-builder; without block_builder.partitions_per_instance and"
+                        + " assigned_partitions, Kafka assigns all partitions",
+                    share);
+        }
+        adopted = share;
+    }
+}
