@@ -19,13 +19,15 @@ import io.tempo.querier.frontend.Caller;
 
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
  * {@code /api/mcp}: the query API for language models, see {@link McpServer}. A message comes by
  * POST and is answered in JSON; GET opens the stream on which a server could speak first, which
- * this one never does; DELETE ends a session.
+ * this one never does; DELETE ends that stream. Clients get a session id because some expect one; it
+ * only names their stream, and every instance accepts any id.
  */
 final class McpApi implements AutoCloseable {
 
@@ -35,7 +37,7 @@ final class McpApi implements AutoCloseable {
 
     private final McpServer<Caller> server;
 
-    /** One stream a session. */
+    /** By tenants and session id. */
     private final Map<String, HttpResponseWriter> streams = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
@@ -58,53 +60,40 @@ final class McpApi implements AutoCloseable {
                         "the request has more than " + MAX_MESSAGE_BYTES + " bytes");
             }
             return call.request().method() == HttpMethod.POST
-                    ? post(call.request(), message.get(), session, owner, call.caller())
+                    ? post(call.request(), message.get(), call.caller())
                     : PlainText.of(HttpStatus.NOT_FOUND, "expected POST, GET or DELETE");
         }
-        try {
-            server.check(session, owner);
-        } catch (McpServer.UnknownSessionException e) {
-            return unknownSession(session, e);
+        if (session.isEmpty()) {
+            return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "expected POST, or a session id");
         }
+        String key = owner + '/' + session;
         if (call.request().method() == HttpMethod.GET) {
-            return stream(call.ctx(), session);
+            return stream(call.ctx(), key);
         }
-        server.end(session);
-        HttpResponseWriter stream = streams.remove(session);
+        HttpResponseWriter stream = streams.remove(key);
         if (stream != null) {
             stream.close();
         }
         return HttpResponse.of(HttpStatus.OK);
     }
 
-    private HttpResponse post(
-            HttpRequest request, String message, String session, String owner, Caller caller) {
+    private HttpResponse post(HttpRequest request, String message, Caller caller) {
         MediaType type = request.contentType();
         if (type == null || !type.is(MediaType.JSON)) {
             return PlainText.of(
                     HttpStatus.BAD_REQUEST, "Invalid content type: must be 'application/json'");
         }
-        McpServer.Answer answer;
-        try {
-            answer = server.answer(message, session, owner, caller);
-        } catch (McpServer.UnknownSessionException e) {
-            return unknownSession(session, e);
-        }
+        McpServer.Answer answer = server.answer(message, request.headers()::get, caller);
         if (answer.body().isEmpty()) {
-            return HttpResponse.of(ResponseHeaders.of(HttpStatus.ACCEPTED));
+            return HttpResponse.of(ResponseHeaders.of(answer.status()));
         }
         ResponseHeadersBuilder headers =
-                ResponseHeaders.builder(HttpStatus.OK)
+                ResponseHeaders.builder(answer.status())
                         .contentType(MediaType.create("application", "json"));
-        answer.session().ifPresent(id -> headers.set(SESSION, id));
+        if (answer.beginsSession()) {
+            headers.set(SESSION, "mcp-session-" + UUID.randomUUID());
+        }
         return HttpResponse.of(headers.build(), HttpData.ofUtf8(answer.body().get()));
-    }
-
-    /** Clients begin a new session when theirs is not found. */
-    private static HttpResponse unknownSession(
-            String session, McpServer.UnknownSessionException e) {
-        return PlainText.of(
-                session.isEmpty() ? HttpStatus.BAD_REQUEST : HttpStatus.NOT_FOUND, e.getMessage());
     }
 
     private HttpResponse stream(ServiceRequestContext ctx, String session) {

@@ -239,10 +239,6 @@ class McpTest {
         assertThat(Golden.parse(post("{", SESSION, session).body()).path("error").path("code"))
                 .hasToString("-32700");
         String ping = message("ping", Map.of());
-        HttpResponse<String> nobody = post(ping);
-        assertThat(nobody.statusCode()).isEqualTo(400);
-        assertThat(nobody.body()).isEqualTo("Invalid session ID");
-        assertThat(post(ping, SESSION, "mcp-session-x").statusCode()).isEqualTo(404);
         assertThat(isRefused("[" + "1,".repeat(1 << 20) + "1]")).isTrue();
         HttpResponse<String> text =
                 client.http()
@@ -297,7 +293,14 @@ class McpTest {
             assertThat(lines.readLine()).isEmpty();
             assertThat(lines.readLine()).as("the end").isNull();
         }
-        assertThat(post(message("ping", Map.of()), SESSION, own).statusCode()).isEqualTo(404);
+    }
+
+    @Test
+    void aSessionThatAnotherInstanceBeganIsServed() throws Exception {
+        String list = message("tools/list", Map.of());
+        assertThat(post(list, SESSION, "mcp-session-x").body())
+                .contains("traceql-search")
+                .isEqualTo(post(list).body());
     }
 
     @Test

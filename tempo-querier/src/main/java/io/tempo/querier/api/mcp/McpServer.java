@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.github.benmanes.caffeine.cache.Ticker;
 
 import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
@@ -14,18 +13,19 @@ import io.tempo.core.server.BuildInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
- * Answers messages of the model context protocol, one at a time: {@code initialize}, {@code ping},
- * and the listing and use of tools and documents. Thread-safe.
+ * Answers messages of the model context protocol, one at a time: {@code initialize} or {@code
+ * server/discover}, {@code ping}, and the listing and use of tools and documents. It keeps nothing
+ * between messages, so any instance can answer any of them. Thread-safe.
  *
- * <p>Source: the protocol's specification, revision 2025-06-18, and JSON-RPC 2.0.
+ * <p>Source: the protocol's specification, revisions 2025-06-18 and 2026-07-28, and JSON-RPC 2.0.
  *
  * @param <C> who asks
  */
@@ -33,53 +33,23 @@ public final class McpServer<C> {
 
     private static final Logger log = LoggerFactory.getLogger(McpServer.class);
 
-    /** Newest first. */
+    /** Those that begin with {@code initialize}, newest first. */
     private static final List<String> REVISIONS = List.of("2025-06-18", "2025-03-26", "2024-11-05");
 
     private static final String CONTENT_VERSION = "1.0";
-    private static final int MAX_SESSIONS = 10_000;
-    private static final Duration IDLE = Duration.ofMinutes(30);
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
     private final Map<String, Tool<C>> tools = new LinkedHashMap<>();
     private final Function<Throwable, String> messages;
-    private final Sessions sessions;
 
     /**
      * What a message is answered.
      *
-     * @param session the session that it began, or empty
+     * @param status of HTTP
+     * @param beginsSession whether the client may expect a session id
      * @param body JSON; empty for a message that takes no answer
      */
-    public record Answer(Optional<String> session, Optional<String> body) {}
-
-    /** A message that names no session, or one that there is not (any more). */
-    public static final class UnknownSessionException extends Exception {
-
-        private static final long serialVersionUID = 1L;
-
-        private UnknownSessionException() {
-            super("Invalid session ID", null, false, false);
-        }
-    }
-
-    /** A message that cannot be answered, with its JSON-RPC code. */
-    private static final class RpcException extends Exception {
-
-        private static final long serialVersionUID = 1L;
-        private static final int PARSE_ERROR = -32700;
-        private static final int INVALID_REQUEST = -32600;
-        private static final int UNKNOWN_METHOD = -32601;
-        private static final int INVALID_PARAMS = -32602;
-        private static final int UNKNOWN_RESOURCE = -32002;
-
-        private final int code;
-
-        RpcException(int code, String message) {
-            super(message, null, false, false);
-            this.code = code;
-        }
-    }
+    public record Answer(int status, boolean beginsSession, Optional<String> body) {}
 
     /**
      * A server.
@@ -87,30 +57,17 @@ public final class McpServer<C> {
      * @param messages what a model is told of a tool that failed
      */
     public McpServer(List<Tool<C>> tools, Function<Throwable, String> messages) {
-        this(tools, messages, MAX_SESSIONS, IDLE, Ticker.systemTicker());
-    }
-
-    McpServer(
-            List<Tool<C>> tools,
-            Function<Throwable, String> messages,
-            int maxSessions,
-            Duration idle,
-            Ticker ticker) {
         tools.forEach(tool -> this.tools.put(tool.name(), tool));
         this.messages = messages;
-        this.sessions = new Sessions(maxSessions, idle, ticker);
     }
 
     /**
      * Answers a message; may block.
      *
-     * @param session what the client sent as its session; empty if nothing
-     * @param owner whose sessions it may use
-     * @throws UnknownSessionException unless it is {@code initialize}, or names a session of its
-     *     owner
+     * @param headers gives a header of the HTTP request, or null
      */
-    public Answer answer(String message, String session, String owner, C caller)
-            throws UnknownSessionException {
+    public Answer answer(String message, UnaryOperator<String> headers, C caller) {
+        boolean stateless = false;
         JsonNode id = NODES.nullNode();
         try {
             JsonNode request = parse(message);
@@ -133,35 +90,27 @@ public final class McpServer<C> {
             }
             String method = request.path("method").asText();
             JsonNode params = request.path("params");
-            if (method.equals("initialize") && !given.isMissingNode()) {
-                ObjectNode result = initialize(params);
-                return new Answer(
-                        Optional.of(sessions.begin(owner)), Optional.of(success(id, result)));
-            }
-            check(session, owner);
             if (isReply || given.isMissingNode()) {
-                return new Answer(Optional.empty(), Optional.empty());
+                return new Answer(202, false, Optional.empty());
             }
-            return answer(success(id, result(method, params, caller)));
+            if (method.equals("initialize")) {
+                return new Answer(200, true, Optional.of(success(id, initialize(params))));
+            }
+            stateless = StatelessRevision.isUsed(method, params, headers);
+            if (stateless) {
+                StatelessRevision.check(method, params, headers);
+            }
+            ObjectNode result = result(method, params, caller);
+            if (stateless) {
+                StatelessRevision.complete(method, result, serverInfo());
+            }
+            return new Answer(200, false, Optional.of(success(id, result)));
         } catch (RpcException e) {
-            return answer(failure(id, e));
+            return new Answer(
+                    stateless ? StatelessRevision.status(e) : 200,
+                    false,
+                    Optional.of(failure(id, stateless ? StatelessRevision.recoded(e) : e)));
         }
-    }
-
-    /** Checks that a session is there, and its owner's. */
-    public void check(String session, String owner) throws UnknownSessionException {
-        if (!sessions.isOpen(session, owner)) {
-            throw new UnknownSessionException();
-        }
-    }
-
-    /** Ends a session. */
-    public void end(String session) {
-        sessions.end(session);
-    }
-
-    private static Answer answer(String body) {
-        return new Answer(Optional.empty(), Optional.of(body));
     }
 
     private static JsonNode parse(String message) throws RpcException {
@@ -181,8 +130,10 @@ public final class McpServer<C> {
         return request;
     }
 
-    private JsonNode result(String method, JsonNode params, C caller) throws RpcException {
+    private ObjectNode result(String method, JsonNode params, C caller) throws RpcException {
         return switch (method) {
+            case "server/discover" ->
+                    description().set("supportedVersions", StatelessRevision.supported());
             case "ping" -> NODES.objectNode();
             case "tools/list" -> listTools();
             case "tools/call" -> callTool(params, caller);
@@ -201,12 +152,20 @@ public final class McpServer<C> {
 
     private static ObjectNode initialize(JsonNode params) {
         String wanted = params.path("protocolVersion").asText();
+        return description()
+                .put("protocolVersion", REVISIONS.contains(wanted) ? wanted : REVISIONS.getFirst())
+                .set("serverInfo", serverInfo());
+    }
+
+    private static ObjectNode serverInfo() {
+        return NODES.objectNode().put("name", "tempo").put("version", BuildInfo.current().version());
+    }
+
+    private static ObjectNode description() {
         ObjectNode result = NODES.objectNode();
-        result.put("protocolVersion", REVISIONS.contains(wanted) ? wanted : REVISIONS.getFirst());
         ObjectNode capabilities = result.putObject("capabilities");
         capabilities.putObject("tools");
         capabilities.putObject("resources");
-        result.putObject("serverInfo").put("name", "tempo").put("version", BuildInfo.current().version());
         result.put(
                 "instructions",
                 "Finds and measures traces. To diagnose a problem, begin with get-errors or"
@@ -376,7 +335,7 @@ public final class McpServer<C> {
     private static String failure(JsonNode id, RpcException e) {
         ObjectNode answer = NODES.objectNode().put("jsonrpc", "2.0");
         answer.set("id", id);
-        answer.putObject("error").put("code", e.code).put("message", e.getMessage());
+        answer.set("error", e.toJson());
         return answer.toString();
     }
 

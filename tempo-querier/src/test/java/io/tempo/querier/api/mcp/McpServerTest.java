@@ -1,7 +1,6 @@
 package io.tempo.querier.api.mcp;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -15,10 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -26,7 +25,6 @@ class McpServerTest {
 
     private static final JsonMapper JSON = new JsonMapper();
 
-    private final AtomicLong nanos = new AtomicLong();
     private final McpServer<String> server =
             new McpServer<>(
                     List.of(
@@ -47,27 +45,11 @@ class McpServerTest {
                                     (arguments, caller) -> {
                                         throw new IllegalStateException("out of order");
                                     })),
-                    Throwable::getMessage,
-                    3,
-                    Duration.ofMinutes(1),
-                    nanos::get);
-    private String session;
-
-    private String begin(String owner) throws Exception {
-        McpServer.Answer answer =
-                server.answer(
-                        "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"initialize\",\"params\":{}}",
-                        "",
-                        owner,
-                        "Ada");
-        return answer.session().orElseThrow();
-    }
+                    Throwable::getMessage);
+    private final Map<String, String> headers = new HashMap<>();
 
     private JsonNode ask(String message) throws Exception {
-        if (session == null) {
-            session = begin("red");
-        }
-        return JSON.readTree(server.answer(message, session, "red", "Ada").body().orElseThrow());
+        return JSON.readTree(server.answer(message, headers::get, "Ada").body().orElseThrow());
     }
 
     private JsonNode call(String method, String params) throws Exception {
@@ -79,35 +61,22 @@ class McpServerTest {
                         + "}");
     }
 
-    // ---- sessions ----
+    // ---- revisions ----
 
     @Test
-    void onlyItsOwnerMayUseASession() throws Exception {
-        String ping = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"ping\"}";
-        String red = begin("red");
-        assertThat(server.answer(ping, red, "red", "Ada").body()).isPresent();
-        for (String[] wrong : new String[][] {{red, "blue"}, {"", "red"}, {red + "x", "red"}}) {
-            assertThatThrownBy(() -> server.answer(ping, wrong[0], wrong[1], "Ada"))
-                    .isInstanceOf(McpServer.UnknownSessionException.class)
-                    .hasMessage("Invalid session ID");
-        }
-        server.end(red);
-        assertThatThrownBy(() -> server.check(red, "red"))
-                .isInstanceOf(McpServer.UnknownSessionException.class);
-    }
-
-    @Test
-    void idleSessionsAndTooManyAreForgotten() throws Exception {
-        Sessions sessions = new Sessions(3, Duration.ofMinutes(1), nanos::get);
-        String idle = sessions.begin("red");
-        nanos.addAndGet(Duration.ofSeconds(59).toNanos());
-        assertThat(sessions.isOpen(idle, "red")).isTrue();
-        nanos.addAndGet(Duration.ofSeconds(61).toNanos());
-        assertThat(sessions.isOpen(idle, "red")).isFalse();
-        for (int i = 0; i < 100; i++) {
-            sessions.begin("red");
-        }
-        assertThat(sessions.count()).isEqualTo(3);
+    void theStatelessRevisionNeedsNoHandshake() throws Exception {
+        String meta = "{\"_meta\":{\"io.modelcontextprotocol/protocolVersion\":\"2026-07-28\"}}";
+        headers.put("mcp-protocol-version", "2026-07-28");
+        headers.put("mcp-method", "server/discover");
+        assertThat(call("server/discover", meta).at("/result/supportedVersions"))
+                .hasToString("[\"2026-07-28\"]");
+        assertThat(call("server/discover", meta.replace("2026", "2099")).at("/error/data"))
+                .hasToString("{\"requested\":\"2099-07-28\",\"supported\":[\"2026-07-28\"]}");
+        assertThat(call("tools/list", meta).at("/error/code").asInt()).isEqualTo(-32020);
+        headers.put("mcp-method", "tools/list");
+        assertThat(call("tools/list", meta).path("result").fieldNames())
+                .toIterable()
+                .contains("tools", "resultType", "ttlMs", "cacheScope");
     }
 
     @Test
@@ -123,7 +92,7 @@ class McpServerTest {
                 }) {
             JsonNode result =
                     JSON.readTree(
-                                    server.answer(hello.formatted(versions[0]), "", "red", "Ada")
+                                    server.answer(hello.formatted(versions[0]), headers::get, "Ada")
                                             .body()
                                             .orElseThrow())
                             .path("result");
@@ -169,8 +138,7 @@ class McpServerTest {
 
     @Property(tries = 300)
     void anyTextIsAnsweredOrRefused(@ForAll String message) throws Exception {
-        String own = begin("red");
-        server.answer(message, own, "red", "Ada")
+        server.answer(message, headers::get, "Ada")
                 .body()
                 .ifPresent(body -> assertThat(body).contains("\"error\""));
     }
@@ -182,13 +150,12 @@ class McpServerTest {
 
     @Test
     void notificationsAndRepliesTakeNoAnswer() throws Exception {
-        session = begin("red");
         for (String message :
                 new String[] {
                     "{\"jsonrpc\":\"2.0\",\"method\":\"notifications/initialized\"}",
                     "{\"jsonrpc\":\"2.0\",\"id\":3,\"result\":{}}"
                 }) {
-            assertThat(server.answer(message, session, "red", "Ada").body()).isEmpty();
+            assertThat(server.answer(message, headers::get, "Ada").body()).isEmpty();
         }
     }
 
