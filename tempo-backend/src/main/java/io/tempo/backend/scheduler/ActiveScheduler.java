@@ -137,6 +137,41 @@ final class ActiveScheduler {
      * @throws IOException if the assignment cannot be stored
      */
     Optional<BlockJob> next(String worker) throws IOException {
+        for (Optional<BlockJob> next = reserve(worker); next.isPresent(); next = reserve(worker)) {
+            if (confirm(next.get())) {
+                return next;
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Checks a reserved job's blocks in the store and stores the job, or else withdraws it. */
+    private boolean confirm(BlockJob job) throws IOException {
+        RunningJob running = ledger.state().job(job.id()).orElse(null);
+        if (running == null) {
+            return false;
+        }
+        boolean confirmed = false;
+        try {
+            if (running.redaction() != null
+                    || areReplaceable(job.tenant(), job.inputs(), job.kind())) {
+                ledger.flushIfCheap();
+                confirmed = true;
+                context.metrics().created(running);
+                LOG.debug("assigned to worker {}: {}", running.worker(), running);
+            }
+            return confirmed;
+        } finally {
+            if (!confirmed) {
+                context.metrics().dropped(job.tenant(), job.kind());
+                ledger.changeNowStoreLater(state -> state.without(running));
+                heartbeatNanos.remove(job.id());
+            }
+        }
+    }
+
+    /** Makes the blocks of the next job busy; for a merge, without a request to the store. */
+    private Optional<BlockJob> reserve(String worker) throws IOException {
         synchronized (jobLock) {
             if (!ready) {
                 return Optional.empty();
@@ -150,7 +185,7 @@ final class ActiveScheduler {
                     merge = merges.next(ledger.state())) {
                 if (disk.hasRoomFor(context.sizes().of(merge.inputs()))
                         && knowsAllParts(merge)
-                        && isFree(merge.tenant(), merge.inputs(), JobKind.COMPACTION)) {
+                        && areIdle(merge.inputs())) {
                     return Optional.of(begin(merge, worker));
                 }
                 context.metrics().dropped(merge.tenant(), merge.kind());
@@ -172,7 +207,7 @@ final class ActiveScheduler {
                 step = redactions.next(excluded)) {
             TenantId tenant = step.redaction().tenant();
             List<BlockMeta> block = List.of(step.block());
-            if (isFree(tenant, block, JobKind.REDACTION)) {
+            if (areIdle(block) && areReplaceable(tenant, block, JobKind.REDACTION)) {
                 BlockJob job =
                         new BlockJob(
                                 UUID.randomUUID(),
@@ -205,8 +240,6 @@ final class ActiveScheduler {
         RunningJob running = RunningJob.of(job, worker, context.time().now(), redaction);
         ledger.changeNowStoreLater(state -> state.with(running));
         heartbeatNanos.put(job.id(), context.time().nanos());
-        context.metrics().created(running);
-        LOG.debug("assigned to worker {}: {}", worker, running);
         return job;
     }
 
@@ -216,14 +249,17 @@ final class ActiveScheduler {
                 || context.blocks().known(merge.tenant()).missing().isEmpty();
     }
 
+    private boolean areIdle(List<BlockMeta> blocks) {
+        return blocks.stream().map(BlockMeta::blockId).noneMatch(ledger.state().busy()::contains);
+    }
+
     /** Whether blocks still exist and may be replaced. */
-    private boolean isFree(TenantId tenant, List<BlockMeta> blocks, JobKind kind)
+    private boolean areReplaceable(TenantId tenant, List<BlockMeta> blocks, JobKind kind)
             throws IOException {
-        Set<UUID> busy = ledger.state().busy();
+
         for (BlockMeta block : blocks) {
             UUID id = block.blockId();
-            if (busy.contains(id)
-                    || !exists(tenant, id, kind)
+            if (!exists(tenant, id, kind)
                     || (block.compactionLevel() == 0 && isFlagged(tenant, id))) {
                 return false;
             }
@@ -268,6 +304,8 @@ final class ActiveScheduler {
         if (indexes.report(id, result)) {
             return true;
         }
+        Optional<UUID> gone =
+                result instanceof BlockJobResult.Rewritten ? goneInput(id) : Optional.empty();
         Optional<Commit> commit = Optional.empty();
         synchronized (jobLock) {
             RunningJob job = ledger.state().job(id).orElse(null);
@@ -276,7 +314,7 @@ final class ActiveScheduler {
             }
             switch (result) {
                 case BlockJobResult.Rewritten(BlockMeta block) -> {
-                    commit = begin(new Commit(job, block));
+                    commit = begin(new Commit(job, block), gone);
                     if (commit.isEmpty()) {
                         return false;
                     }
@@ -291,12 +329,24 @@ final class ActiveScheduler {
                 case BlockJobResult.Returned _ -> giveBack(job);
             }
         }
+        ledger.flushIfCheap();
         commit.ifPresent(this::finish);
         return true;
     }
 
+    /** An input of a running job that another program has removed. Busy blocks need no lock. */
+    private Optional<UUID> goneInput(UUID id) throws IOException {
+        RunningJob job = ledger.state().job(id).orElse(null);
+        for (UUID input : job == null ? List.<UUID>of() : job.inputs()) {
+            if (!exists(job.tenant(), input, job.kind())) {
+                return Optional.of(input);
+            }
+        }
+        return Optional.empty();
+    }
+
     /** Records a commit; empty if the job's result is unusable. */
-    private Optional<Commit> begin(Commit commit) throws IOException {
+    private Optional<Commit> begin(Commit commit, Optional<UUID> gone) throws IOException {
         RunningJob job = commit.job();
         BlockMeta block = commit.block();
         if (block != null
@@ -306,11 +356,9 @@ final class ActiveScheduler {
             fail(job, List.of(), "expected block " + job.output() + ", the worker wrote " + found);
             return Optional.empty();
         }
-        for (UUID input : job.inputs()) {
-            if (!exists(job.tenant(), input, job.kind())) {
-                fail(job, List.of(), "block " + input + " no longer exists");
-                return Optional.empty();
-            }
+        if (gone.isPresent()) {
+            fail(job, List.of(), "block " + gone.get() + " no longer exists");
+            return Optional.empty();
         }
         if (job.redaction() == null) {
             ledger.changeNowStoreLater(state -> state.committing(commit));
@@ -381,6 +429,8 @@ final class ActiveScheduler {
         try {
             if (committer.finish(commit)) {
                 ended(commit.job(), true, outcome(commit.block()));
+                ledger.flushIfCheap();
+                merges.changed(); // the new block was busy until now
             }
         } catch (IOException e) {
             LOG.warn(

@@ -21,7 +21,7 @@ import java.util.UUID;
  * Replaces the inputs of a job: publishes the new block, then marks the inputs as compacted.
  *
  * <p>A commit stays in the ledger, and its blocks stay busy, until all steps are done. Every step
- * can be repeated after a failure or a crash.
+ * can be repeated after a failure or a crash. Commits share no blocks, so they run side by side.
  */
 final class Committer {
 
@@ -30,8 +30,8 @@ final class Committer {
     private final ExpiredBlocks expired;
     private final BlockMarker marker;
 
-    /** The jobs of finished commits that are still in the ledger. */
-    private final Set<UUID> finished = new HashSet<>();
+    /** The jobs of the ledger's commits that a thread is finishing, or has finished. */
+    private final Set<UUID> taken = new HashSet<>();
 
     Committer(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
         this.ledger = ledger;
@@ -43,22 +43,36 @@ final class Committer {
     /**
      * Finishes a commit.
      *
-     * @return false if another thread just did
+     * @return false if another thread does, or just did
      * @throws IOException if a step failed; those before it are done
      */
     boolean finish(Commit commit) throws IOException {
-        // Outside this object's lock, so that one write stores the commits of several workers.
-        ledger.flushUnless(stored -> stored.hasCommit(commit.job().id()));
-        return replaceInputs(commit);
-    }
-
-    private synchronized boolean replaceInputs(Commit commit) throws IOException {
-        RunningJob job = commit.job();
-        SchedulerState current = ledger.state();
-        finished.removeIf(id -> !current.hasCommit(id));
-        if (!current.hasCommit(job.id()) || finished.contains(job.id())) {
+        UUID job = commit.job().id();
+        ledger.flushUnless(stored -> stored.hasCommit(job));
+        if (!take(job)) {
             return false;
         }
+        try {
+            replaceInputs(commit);
+            return true;
+        } catch (IOException | RuntimeException | Error e) {
+            release(job);
+            throw e;
+        }
+    }
+
+    private synchronized boolean take(UUID job) {
+        SchedulerState current = ledger.state();
+        taken.removeIf(id -> !current.hasCommit(id));
+        return current.hasCommit(job) && taken.add(job);
+    }
+
+    private synchronized void release(UUID job) {
+        taken.remove(job);
+    }
+
+    private void replaceInputs(Commit commit) throws IOException {
+        RunningJob job = commit.job();
         List<BlockMeta> added = List.of();
         if (commit.block() != null) {
             Optional<ExpiredBlocks.Expiry> expiry = expiry(job);
@@ -74,8 +88,6 @@ final class Committer {
         // Until that is stored the next lease holder would repeat these steps, so the new block
         // must stay busy.
         ledger.changeLater(state -> state.without(commit));
-        finished.add(job.id());
-        return true;
     }
 
     /** A redaction rewrites expired blocks, too. The new block is then expired in the same way. */

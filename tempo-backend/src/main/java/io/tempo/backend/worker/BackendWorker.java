@@ -47,6 +47,9 @@ public final class BackendWorker implements AutoCloseable {
     /** A waiting index job keeps merges and redactions from this worker. */
     private static final int MAX_INDEX_SECONDS = 10;
 
+    /** One in this many requests for a job asks for an index job first. */
+    private static final int INDEX_TURN = 4;
+
     private final JobSource jobs;
     private final String name;
     private final BlockRewriter rewriter;
@@ -62,6 +65,8 @@ public final class BackendWorker implements AutoCloseable {
 
     /** The last error in calling the scheduler; "" if the call succeeded. */
     private volatile String problem = "";
+
+    private long turns;
 
     /** The running job; null while the thread must not be interrupted. */
     private BlockJob current;
@@ -158,8 +163,13 @@ public final class BackendWorker implements AutoCloseable {
 
     private Optional<BlockJob> next() {
         try {
-            Optional<BlockJob> job = jobs.next(name);
+            // Where there is always something to merge, indexes would otherwise never be made.
+            boolean indexFirst = ++turns % INDEX_TURN == 0 && !jobs.hasUrgentWork();
+            Optional<BlockJob> job = indexFirst ? jobs.nextIndexJob(name) : Optional.empty();
             if (job.isEmpty()) {
+                job = jobs.next(name);
+            }
+            if (job.isEmpty() && !indexFirst) {
                 job = jobs.nextIndexJob(name);
             }
             if (!problem.isEmpty()) {

@@ -16,8 +16,10 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -211,5 +213,30 @@ class BackendWorkerTest {
             reported.countDown();
             return accepted;
         }
+    }
+
+    @Test
+    void indexesBeforeAllMergesAreDone() throws IOException {
+        Instant old = world.clock.instant().minus(Duration.ofDays(2));
+        world.block(old, 1);
+        for (int hour = 1; hour <= 6; hour++) {
+            world.block(old.plus(Duration.ofHours(hour)), 10L * hour + 1);
+            world.block(old.plus(Duration.ofHours(hour)), 10L * hour + 2);
+        }
+        server.turn();
+        List<BlockJobResult> results = new CopyOnWriteArrayList<>();
+        JobSource recording =
+                new Passing() {
+                    @Override
+                    public boolean report(UUID job, BlockJobResult result) throws IOException {
+                        results.add(result);
+                        return super.report(job, result);
+                    }
+                };
+        try (BackendWorker worker = worker(recording, Duration.ZERO)) {
+            worker.start();
+            Eventually.until("six jobs are done", () -> results.size() >= 6);
+        }
+        assertThat(results.subList(0, 6)).hasAtLeastOneElementOfType(BlockJobResult.Indexed.class);
     }
 }

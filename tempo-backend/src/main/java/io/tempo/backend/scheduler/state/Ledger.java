@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -18,9 +19,9 @@ import java.util.function.UnaryOperator;
 /**
  * The scheduler's state. A {@linkplain #change change} is stored before it takes effect.
  *
- * <p>Some stores allow only one write a second to the state's object, for all workers together.
- * There the frequent changes, those of jobs, are deferred, and each write stores all that have
- * gathered. The next renewal of the lease stores them at the latest. Thread-safe.
+ * <p>The frequent changes, those of jobs, are deferred, so that no lock is held while they are
+ * stored and one write serves many workers. Some stores allow only one write a second to the
+ * state's object; there they wait for the next commit or renewal of the lease. Thread-safe.
  */
 public final class Ledger {
 
@@ -29,7 +30,10 @@ public final class Ledger {
     private record Deferred(UnaryOperator<SchedulerState> change, boolean isInEffect) {}
 
     private final Lease lease;
-    private final boolean defers;
+    private final boolean limitsWrites;
+
+    /** Held during writes. Fair, so that all whom a write has served return before the next. */
+    private final ReentrantLock writing = new ReentrantLock(true);
 
     /** Oldest first. Its lock also guards writes of {@link #state}, and is not held during I/O. */
     private final List<Deferred> deferred = new ArrayList<>();
@@ -40,12 +44,12 @@ public final class Ledger {
     /**
      * Loads the state of the previous lease holder.
      *
-     * @param defers whether the store limits the writes of an object
+     * @param limitsWrites whether the store limits the writes of an object
      * @throws IOException if it is malformed
      */
-    public Ledger(Lease lease, boolean defers) throws IOException {
+    public Ledger(Lease lease, boolean limitsWrites) throws IOException {
         this.lease = lease;
-        this.defers = defers;
+        this.limitsWrites = limitsWrites;
         this.stored = SchedulerStateJson.read(lease.state());
         this.state = stored;
     }
@@ -98,10 +102,6 @@ public final class Ledger {
     }
 
     private void defer(Deferred next) throws IOException {
-        if (!defers) {
-            change(next.change());
-            return;
-        }
         check();
         synchronized (deferred) {
             deferred.add(next);
@@ -117,9 +117,37 @@ public final class Ledger {
      *
      * @throws IOException as {@link #change}; the changes stay deferred
      */
-    public synchronized void flushUnless(Predicate<SchedulerState> isStored) throws IOException {
-        if (!isStored.test(stored)) {
-            flush();
+    public void flushUnless(Predicate<SchedulerState> isStored) throws IOException {
+        inTurn(
+                () -> {
+                    if (!isStored.test(stored)) {
+                        flush();
+                    }
+                });
+    }
+
+    /**
+     * Stores the changes that were deferred so far, unless the store limits writes.
+     *
+     * @throws IOException as {@link #change}; the changes stay deferred
+     */
+    public void flushIfCheap() throws IOException {
+        List<Deferred> waiting = deferredChanges();
+        if (!limitsWrites && !waiting.isEmpty()) {
+            flushUnless(_ -> !deferredChanges().contains(waiting.getLast()));
+        }
+    }
+
+    private interface Write {
+        void run() throws IOException;
+    }
+
+    private void inTurn(Write write) throws IOException {
+        writing.lock();
+        try {
+            write.run();
+        } finally {
+            writing.unlock();
         }
     }
 
@@ -128,7 +156,7 @@ public final class Ledger {
      *
      * @throws IOException as {@link #change}; the changes stay deferred
      */
-    public synchronized void flush() throws IOException {
+    public void flush() throws IOException {
         if (!deferredChanges().isEmpty()) {
             changeDocument(_ -> {});
         }
@@ -146,7 +174,11 @@ public final class Ledger {
      * @param change may be called several times
      * @throws IOException as {@link #change(UnaryOperator)}
      */
-    public synchronized void changeDocument(Consumer<ObjectNode> change) throws IOException {
+    public void changeDocument(Consumer<ObjectNode> change) throws IOException {
+        inTurn(() -> write(change));
+    }
+
+    private void write(Consumer<ObjectNode> change) throws IOException {
         List<Deferred> batch = deferredChanges();
         try {
             lease.update(
@@ -184,13 +216,16 @@ public final class Ledger {
      *
      * @throws IOException as {@link Lease#renew}
      */
-    public synchronized void renew() throws IOException {
-        if (deferredChanges().isEmpty()) {
-            lease.renew();
-            reload(0);
-        } else {
-            flush();
-        }
+    public void renew() throws IOException {
+        inTurn(
+                () -> {
+                    if (deferredChanges().isEmpty()) {
+                        lease.renew();
+                        reload(0);
+                    } else {
+                        flush();
+                    }
+                });
     }
 
     /**
