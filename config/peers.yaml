@@ -7,6 +7,8 @@
 peers:
   enabled: true
   # Spans are in the bucket before they are acknowledged, so no disk has to survive.
+  # That is four writes a second however few spans arrive: about $52 a month for each instance at S3's prices, or $13
+  # with log_interval: 1s. With log: local and persistent disks there are no such writes.
   log: bucket
 
 # Time for the load balancer to notice that an instance is stopping.

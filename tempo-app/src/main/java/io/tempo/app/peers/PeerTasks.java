@@ -19,6 +19,7 @@ public final class PeerTasks implements AutoCloseable {
     private final PeriodicTask heartbeats;
     private final PeriodicTask maintenance;
     private final PeriodicTask takeovers;
+    private volatile long heartbeatNanos;
 
     /** Tasks that are idle until they are started. */
     public PeerTasks(Peer peer, PeerClient client, Duration tick, MeterRegistry metrics) {
@@ -47,14 +48,21 @@ public final class PeerTasks implements AutoCloseable {
     public void start() {
         heartbeats.runOnce();
         // Before the first listing of the blocks, which may take longer than the heartbeat timeout.
-        heartbeats.start(tick);
+        heartbeats.start(this::untilNextHeartbeat);
         takeovers.start(Collections.min(List.of(tick, TAKEOVER_INTERVAL)));
         takeovers.wake();
         maintenance.runOnce();
         maintenance.start(tick);
     }
 
-    private static void heartbeat(Peer peer, PeerClient client) throws IOException {
+    /** From start to start: with a slow bucket, a full pause would let the member list expire. */
+    private Duration untilNextHeartbeat() {
+        Duration left = tick.minusNanos(System.nanoTime() - heartbeatNanos);
+        return Collections.max(List.of(left, tick.dividedBy(10)));
+    }
+
+    private void heartbeat(Peer peer, PeerClient client) throws IOException {
+        heartbeatNanos = System.nanoTime();
         peer.heartbeat();
         client.retain(peer.roster().members());
     }

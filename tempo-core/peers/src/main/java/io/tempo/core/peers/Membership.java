@@ -106,12 +106,16 @@ final class Membership {
             long began = times.now();
             // Known members are read even if the listing lacks them: it may be incomplete.
             Set<UUID> ids = knownIds();
-            ids.addAll(objects.list());
+            Set<UUID> joined = new LinkedHashSet<>();
             Map<UUID, Optional<Heartbeat>> found = new ConcurrentHashMap<>();
             List<Read> requests = new ArrayList<>();
+            requests.add(() -> joined.addAll(objects.list()));
             requests.add(backend.lease()::read);
             ids.forEach(id -> requests.add(() -> found.put(id, objects.read(id))));
             Concurrently.forEach(requests, backend.parallelRequests(), Read::run);
+            joined.removeAll(ids);
+            Concurrently.forEach(
+                    joined, backend.parallelRequests(), id -> found.put(id, objects.read(id)));
             apply(found, began);
         }
     }
