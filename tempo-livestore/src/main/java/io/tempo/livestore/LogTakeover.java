@@ -324,22 +324,7 @@ final class LogTakeover {
                         LocalBlocks.spec(
                                 settings, policy, tenant, segment, new DedicatedColumnChoice()))) {
             writer.add(new SortedTraces(segment.columns(), TraceLayout.of(segment.columns())));
-            BlockMeta meta = writer.finish();
-            return new BlockMeta(
-                    meta.format(),
-                    meta.blockId(),
-                    meta.tenantId(),
-                    meta.startTime(),
-                    meta.endTime(),
-                    meta.totalObjects(),
-                    meta.size(),
-                    meta.compactionLevel(),
-                    meta.totalRecords(),
-                    meta.bloomShards(),
-                    meta.footerSize(),
-                    meta.dedicatedColumns(),
-                    meta.replicationFactor(),
-                    List.of(replaced));
+            return writer.finish().withReplaces(List.of(replaced));
         }
     }
 

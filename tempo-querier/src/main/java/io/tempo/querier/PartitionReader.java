@@ -16,6 +16,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SplitJobException;
+import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.Task;
 
 import java.time.Clock;
@@ -30,6 +31,9 @@ public final class PartitionReader {
 
     /** About what a span takes in a block. */
     private static final long SPAN_BYTES = 80;
+
+    /** Under load there is always some lag, which must not make every trace a partial one. */
+    private static final Duration USUAL_LAG = Duration.ofSeconds(5);
 
     private final RecentPartitions recent;
     private final int processors;
@@ -85,23 +89,29 @@ public final class PartitionReader {
             throw new IllegalArgumentException("a live-store job must name partitions");
         }
         try (PartitionViews views = PartitionViews.open(recent, job.tenant(), scope)) {
+            StoredBlocks.Naming naming = scope.stored().naming();
+            if (naming == StoredBlocks.Naming.NOT_YET && !views.sections().isEmpty()) {
+                JobResult list = JobResult.empty(job.task(), control, List.of());
+                return new Outcome(list.withSections(views.sections()), Duration.ZERO, List.of());
+            }
             JobResult result = scheduler.run(job, control, running -> run(job, views, running));
             List<String> unreadable = new ArrayList<>(result.work().unreadable());
             unreadable.addAll(views.missing());
             Duration lag = isTooOld(job.task(), views.lag()) ? views.lag() : Duration.ZERO;
             if (!lag.isZero()) {
                 lagged.increment();
-                unreadable.add(scope.name() + ": its live-store is " + words(lag) + " behind");
+                unreadable.add(scope.name() + ": its live-store " + words(lag));
             }
             List<UUID> older =
                     views.parts().stream()
                             .filter(part -> part.endNanos() < scope.stored().sinceNanos())
                             .map(RecentPart::blockId)
                             .toList();
-            return new Outcome(
-                    new JobResult(result.answer(), result.work().withUnreadable(unreadable)),
-                    lag,
-                    older);
+            result = new JobResult(result.answer(), result.work().withUnreadable(unreadable));
+            if (naming != StoredBlocks.Naming.ALL) {
+                result = result.withSections(views.sections());
+            }
+            return new Outcome(result, lag, older);
         }
     }
 
@@ -162,14 +172,16 @@ public final class PartitionReader {
                 long endMillis = TimeUnit.NANOSECONDS.toMillis(tables.endNanos());
                 yield clock.millis() - lag.toMillis() < endMillis;
             }
-            // Whoever asks for a trace gets what there is.
-            case Task.OfTraces<?> traces -> false;
+            case Task.OfTraces<?> traces -> lag.compareTo(USUAL_LAG) > 0;
         };
     }
 
     private static String words(Duration lag) {
+        if (lag.compareTo(RecentPartitions.KEPT_AT_MOST) > 0) {
+            return "has not read it yet";
+        }
         return lag.compareTo(Duration.ofSeconds(1)) < 0
-                ? lag.toMillis() + " ms"
-                : lag.toSeconds() + " s";
+                ? "is " + lag.toMillis() + " ms behind"
+                : "is " + lag.toSeconds() + " s behind";
     }
 }

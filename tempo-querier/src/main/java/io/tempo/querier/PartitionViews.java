@@ -10,13 +10,17 @@ import io.tempo.querier.job.Scope;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /** The views of all partitions of a job, read as one. For one thread. */
 final class PartitionViews implements AutoCloseable {
 
     private final List<RecentView> views = new ArrayList<>();
+    private final Set<UUID> sections = new HashSet<>();
     private Duration lag = Duration.ZERO;
 
     private PartitionViews() {}
@@ -27,13 +31,26 @@ final class PartitionViews implements AutoCloseable {
         PartitionViews all = new PartitionViews();
         try {
             for (int partition : scope.numbers()) {
-                all.add(recent.open(tenant, partition, scope.stored()::contains));
+                all.add(recent.open(tenant, partition, block -> all.leavesOut(block, scope)));
             }
             return all;
         } catch (NotOwnedException | RuntimeException | Error e) {
             all.close();
             throw e;
         }
+    }
+
+    private boolean leavesOut(UUID block, Scope.Partitions scope) {
+        if (scope.stored().contains(block)) {
+            return true;
+        }
+        sections.add(block);
+        return false;
+    }
+
+    /** The sections in the views, by the ids of the blocks that are made of them. */
+    List<UUID> sections() {
+        return List.copyOf(sections);
     }
 
     private void add(RecentPartitions.Opened opened) {

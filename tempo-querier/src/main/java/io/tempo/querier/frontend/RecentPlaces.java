@@ -15,13 +15,16 @@ import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.StoredBlocks;
+import io.tempo.querier.job.StoredSections;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Where recent data of one tenant lies, and which stored blocks are to be read beside it.
@@ -42,6 +45,13 @@ record RecentPlaces(
 
     /** By identity of the list: sorting a day's block ids costs more than a small query. */
     private static final Cache<TenantBlocks, StoredBlocks> STORED =
+            Caffeine.newBuilder().weakKeys().build();
+
+    /** Up to 32 kB of ids cost a job less than asking the live-stores for their sections. */
+    private static final int MOST_NAMED = 2_000;
+
+    /** For lists with more than that: the stored blocks that live-stores hold, by partitions. */
+    private static final Cache<TenantBlocks, Map<List<Integer>, StoredBlocks>> HELD =
             Caffeine.newBuilder().weakKeys().build();
 
     /** Longer than members normally keep a block; see {@link StoredBlocks}. */
@@ -88,7 +98,7 @@ record RecentPlaces(
 
     /** All blocks, and of the partitions what is not in them. */
     static RecentPlaces of(PartitionOwnership owners, TenantBlocks listed, Instant now) {
-        StoredBlocks stored = stored(listed, now.minus(RecentPartitions.KEPT_AT_MOST));
+        StoredBlocks stored = storedSections(listed, now.minus(RecentPartitions.KEPT_AT_MOST));
         return new RecentPlaces(
                 List.of(),
                 owners.groups(MOST_PARTITIONS).stream()
@@ -112,6 +122,18 @@ record RecentPlaces(
                 List.of(), partitions, listed.live(), roster.doubt().stream().toList());
     }
 
+    private static StoredBlocks storedSections(TenantBlocks listed, Instant oldest) {
+        if (HELD.getIfPresent(listed) == null && stored(listed, oldest).size() <= MOST_NAMED) {
+            return stored(listed, oldest);
+        }
+        STORED.invalidate(listed);
+        return StoredBlocks.of(
+                new StoredSections(
+                        block -> isStored(listed, block),
+                        () -> collectStored(listed, oldest),
+                        HELD.get(listed, _ -> new ConcurrentHashMap<>())));
+    }
+
     private static StoredBlocks storedLately(TenantBlocks listed, Instant oldest) {
         // A second later, since metas round their times.
         long sinceNanos = Instant.EPOCH.until(oldest.plusSeconds(1), NANOS);
@@ -125,11 +147,8 @@ record RecentPlaces(
         return named.since(named.sinceNanos(), block -> isStored(listed, block));
     }
 
-    /** A pass over the list: it is asked only about the few blocks of members that are unnamed. */
     private static boolean isStored(TenantBlocks listed, UUID block) {
-        return listed.isReplaced(block)
-                || listed.live().stream().anyMatch(meta -> meta.blockId().equals(block))
-                || listed.compacted().stream().anyMatch(c -> c.meta().blockId().equals(block));
+        return listed.isLive(block) || listed.isReplaced(block) || listed.isCompacted(block);
     }
 
     /** The places of recent data alone: some of the parts, and all that the partitions have. */

@@ -1,8 +1,11 @@
 package io.tempo.querier.job;
 
+import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.Bounds;
 
+import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * What came of a job.
@@ -10,11 +13,39 @@ import java.util.Optional;
  * @param work what was done for it
  * @param starts holds the start times of all traces and spans of the tables that were looked at, in
  *     unix nanoseconds; empty if unknown. Any window around it selects all of them
+ * @param sections of the span log that a live-store has not left out, by the ids of their blocks;
+ *     empty if it has not said which
  */
-public record JobResult(Answer answer, JobWork work, Optional<Bounds> starts) {
+public record JobResult(
+        Answer answer, JobWork work, Optional<Bounds> starts, Optional<List<UUID>> sections) {
+
+    /** A result that says nothing of sections. */
+    public JobResult(Answer answer, JobWork work, Optional<Bounds> starts) {
+        this(answer, work, starts, Optional.empty());
+    }
 
     /** A result that says nothing of the times of its data. */
     public JobResult(Answer answer, JobWork work) {
         this(answer, work, Optional.empty());
+    }
+
+    /** A result without data, with the reasons why some is missing. */
+    public static JobResult empty(Task<?> asked, JobControl control, List<String> unreadable) {
+        Answer answer =
+                switch (asked) {
+                    case Task.OfTables<?> task -> task.begin(control).answer();
+                    case Task.FindTraces task -> new Answer.Places(List.of());
+                    case Task.ReadTrace task ->
+                            new Answer.Spans(
+                                    TracesData.getDefaultInstance(), Optional.empty(), false);
+                    case Task.ReadOutline task ->
+                            new Answer.Outline(new TraceOutline(), Optional.empty());
+                };
+        return new JobResult(answer, JobWork.NONE.withUnreadable(unreadable))
+                .withSections(List.of());
+    }
+
+    public JobResult withSections(List<UUID> blocks) {
+        return new JobResult(answer, work, starts, Optional.of(blocks));
     }
 }

@@ -20,6 +20,8 @@ import java.util.function.Predicate;
  * <p>An instance among peers {@linkplain #since names} only the blocks of the last hour. A member
  * that holds older ones says which, and is asked again {@linkplain #withOlder with those}.
  *
+ * <p>Over Kafka, too many blocks to name are {@linkplain #of(StoredSections) named on demand}.
+ *
  * <p>As bytes, the ids one after the other: 16 bytes each, the most significant first, in ascending
  * order of the bytes.
  */
@@ -35,17 +37,56 @@ public final class StoredBlocks {
     private final int size;
     private final long sinceNanos;
     private final Predicate<UUID> older;
+    private final Naming naming;
 
-    private StoredBlocks(ByteString bytes) {
-        this(bytes, 0, block -> false);
+    /** Null except in a frontend that names the blocks on demand. */
+    private final StoredSections onDemand;
+
+    /** Which of the stored blocks are named. */
+    public enum Naming {
+        /** All that a live-store may hold. */
+        ALL,
+        /** Those that it is known to hold. Its result lists the sections that it has read. */
+        HELD,
+        /** None. A live-store that holds sections only lists them. */
+        NOT_YET
     }
 
-    private StoredBlocks(ByteString bytes, long sinceNanos, Predicate<UUID> older) {
+    private StoredBlocks(ByteString bytes) {
+        this(bytes, 0, block -> false, Naming.ALL, null);
+    }
+
+    private StoredBlocks(
+            ByteString bytes,
+            long sinceNanos,
+            Predicate<UUID> older,
+            Naming naming,
+            StoredSections onDemand) {
+        this.naming = naming;
+        this.onDemand = onDemand;
         this.sinceNanos = sinceNanos;
         this.older = older;
         this.bytes = bytes;
         this.ids = bytes.asReadOnlyByteBuffer();
         this.size = bytes.size() / ID_BYTES;
+    }
+
+    /** Blocks that are named only when a job is sent to another process. */
+    public static StoredBlocks of(StoredSections sections) {
+        return new StoredBlocks(ByteString.EMPTY, 0, sections::contains, Naming.ALL, sections);
+    }
+
+    /** Present if the blocks are still to be named. */
+    public Optional<StoredSections> onDemand() {
+        return Optional.ofNullable(onDemand);
+    }
+
+    public Naming naming() {
+        return naming;
+    }
+
+    public StoredBlocks withNaming(Naming which) {
+        return new StoredBlocks(bytes, sinceNanos, older, which, onDemand);
     }
 
     /** The blocks with these ids. */
@@ -88,7 +129,7 @@ public final class StoredBlocks {
      * @param older tells the other blocks; it is not sent to other processes
      */
     public StoredBlocks since(long nanos, Predicate<UUID> older) {
-        return new StoredBlocks(bytes, nanos, older);
+        return new StoredBlocks(bytes, nanos, older, naming, onDemand);
     }
 
     /** Blocks that end before this time, in unix nanoseconds, may be unnamed; 0 if none are. */
@@ -167,7 +208,9 @@ public final class StoredBlocks {
     public boolean equals(Object other) {
         return other instanceof StoredBlocks blocks
                 && blocks.bytes.equals(bytes)
-                && blocks.sinceNanos == sinceNanos;
+                && blocks.sinceNanos == sinceNanos
+                && blocks.naming == naming
+                && blocks.onDemand == onDemand;
     }
 
     @Override

@@ -30,6 +30,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SplitJobException;
+import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.TraceOutline;
 import io.tempo.querier.job.TracePlace;
 
@@ -60,6 +61,7 @@ final class AnswerCodec {
                                         .addAllUnreadable(work.unreadable())
                                         .addAllGone(
                                                 work.gone().stream().map(UUID::toString).toList()));
+        result.sections().ifPresent(blocks -> done.setSections(StoredBlocks.of(blocks).toBytes()));
         result.starts()
                 .ifPresent(
                         starts ->
@@ -152,7 +154,10 @@ final class AnswerCodec {
                         work.getNanos(),
                         work.getUnreadableList(),
                         work.getGoneList().stream().map(UUID::fromString).toList()),
-                done.hasStarts() ? Optional.of(bounds(done.getStarts())) : Optional.empty());
+                done.hasStarts() ? Optional.of(bounds(done.getStarts())) : Optional.empty(),
+                done.hasSections()
+                        ? Optional.of(StoredBlocks.of(done.getSections()).named())
+                        : Optional.empty());
     }
 
     private static Bounds bounds(Window window) {

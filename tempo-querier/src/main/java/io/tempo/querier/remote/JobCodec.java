@@ -332,6 +332,7 @@ final class JobCodec {
                 .addAllFurtherPartitions(numbers.subList(1, numbers.size()))
                 .setStored(scope.stored().toBytes())
                 .setStoredSinceNanos(scope.stored().sinceNanos())
+                .setNaming(PartitionMessage.Naming.valueOf(scope.stored().naming().name()))
                 .build();
     }
 
@@ -341,6 +342,7 @@ final class JobCodec {
         return new Scope.Partitions(
                 numbers,
                 StoredBlocks.of(message.getStored())
+                        .withNaming(StoredBlocks.Naming.valueOf(message.getNaming().name()))
                         .since(message.getStoredSinceNanos(), block -> false));
     }
 }

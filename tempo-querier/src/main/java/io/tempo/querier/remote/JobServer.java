@@ -21,14 +21,19 @@ import io.tempo.core.jobs.QuerierMessage;
 import io.tempo.core.server.Access;
 import io.tempo.querier.frontend.JobQueue;
 
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.StoredSections;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /** The frontend's side: gives jobs of its queue to queriers that connect. Thread-safe. */
 public final class JobServer extends JobsGrpc.JobsImplBase {
@@ -73,12 +78,15 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
         return new Session((ServerCallStreamObserver<FrontendMessage>) querier);
     }
 
+    /** A job that a querier has, as it was sent in one of its {@linkplain StoredSections attempts}. */
+    private record Given(JobQueue.Assignment assignment, Job sent, int attempt) {}
+
     /** One connected querier. */
     private final class Session implements StreamObserver<QuerierMessage>, JobQueue.Worker {
 
         private final ServerCallStreamObserver<FrontendMessage> querier;
         private final AtomicLong nextId = new AtomicLong();
-        private final Map<Long, JobQueue.Assignment> given = new HashMap<>();
+        private final Map<Long, Given> given = new HashMap<>();
         private JobQueue.Connection connection;
         private String name = "";
         private int maxJobBytes;
@@ -194,14 +202,19 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
 
         @Override
         public boolean give(JobQueue.Assignment assignment) {
+            return give(assignment, StoredSections::firstAttempt, 1);
+        }
+
+        private boolean give(JobQueue.Assignment assignment, UnaryOperator<Job> asSent, int attempt) {
             long id = nextId.getAndIncrement();
             try {
-                FrontendMessage message = message(id, assignment);
+                Given job = new Given(assignment, asSent.apply(assignment.job()), attempt);
+                FrontendMessage message = message(id, job);
                 synchronized (this) {
                     if (ended || leaving) {
                         return false;
                     }
-                    given.put(id, assignment);
+                    given.put(id, job);
                     send(message);
                 }
             } catch (Throwable t) {
@@ -215,14 +228,14 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
             return true;
         }
 
-        private FrontendMessage message(long id, JobQueue.Assignment assignment) {
+        private FrontendMessage message(long id, Given job) {
             FrontendMessage message =
                     FrontendMessage.newBuilder()
                             .setJob(
                                     JobGiven.newBuilder()
                                             .setId(id)
-                                            .setFloorNanos(assignment.control().floorNanos())
-                                            .setJob(JobCodec.encode(assignment.job())))
+                                            .setFloorNanos(job.assignment.control().floorNanos())
+                                            .setJob(JobCodec.encode(job.sent)))
                             .build();
             int bytes = message.getSerializedSize();
             if (bytes > maxJobBytes) {
@@ -247,12 +260,23 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
             }
         }
 
-        private synchronized JobQueue.Assignment take(long id) {
+        private synchronized Given take(long id) {
             return given.remove(id);
         }
 
         private void done(JobDone done) {
-            report(take(done.getId()), job -> job.succeed(AnswerCodec.decode(done, job.job())));
+            Given job = take(done.getId());
+            report(job, _ -> succeedOrRepeat(job, AnswerCodec.decode(done, job.sent)));
+        }
+
+        private void succeedOrRepeat(Given job, JobResult result) {
+            Optional<Job> again =
+                    StoredSections.nextAttempt(job.assignment.job(), job.sent, job.attempt, result);
+            if (again.isEmpty()) {
+                job.assignment.succeed(result);
+            } else if (!give(job.assignment, _ -> again.get(), job.attempt + 1)) {
+                job.assignment.returned();
+            }
         }
 
         private void notDone(JobFailed reason) {
@@ -260,15 +284,14 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
         }
 
         /** Tells what came of a job, or that this could not be taken in: somebody waits for it. */
-        private static void report(
-                JobQueue.Assignment assignment, Consumer<JobQueue.Assignment> outcome) {
-            if (assignment == null) {
+        private static void report(Given job, Consumer<JobQueue.Assignment> outcome) {
+            if (job == null) {
                 return; // others have got it since the stream ended
             }
             try {
-                outcome.accept(assignment);
+                outcome.accept(job.assignment);
             } catch (Throwable t) {
-                assignment.fail(t);
+                job.assignment.fail(t);
             }
         }
 
@@ -292,7 +315,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
          * @return whether it had not ended before
          */
         private boolean end(String reason, boolean orderly) {
-            List<JobQueue.Assignment> left;
+            List<Given> left;
             JobQueue.Connection connected;
             synchronized (this) {
                 if (ended) {
@@ -311,7 +334,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
                     orderly
                             ? JobQueue.Assignment::returned
                             : job -> job.lost("querier " + name + ": " + reason);
-            left.forEach(assignment -> report(assignment, outcome));
+            left.forEach(job -> report(job, outcome));
             return true;
         }
     }

@@ -3,7 +3,6 @@ package io.tempo.querier.remote;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.linecorp.armeria.client.Endpoint;
 
-import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.Config;
@@ -16,16 +15,12 @@ import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.jobs.RecentJobsGrpc;
 import io.tempo.core.server.GrpcChannels;
-import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SplitJobException;
-import io.tempo.querier.job.Task;
-import io.tempo.querier.job.TraceOutline;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +32,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -247,16 +241,6 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
 
     /** An answer without data, that says why. */
     static JobResult nothing(Job job, JobControl control, String reason) {
-        Answer answer =
-                switch (job.task()) {
-                    case Task.OfTables<?> task -> task.begin(control).answer();
-                    case Task.FindTraces task -> new Answer.Places(List.of());
-                    case Task.ReadTrace task ->
-                            new Answer.Spans(
-                                    TracesData.getDefaultInstance(), Optional.empty(), false);
-                    case Task.ReadOutline task ->
-                            new Answer.Outline(new TraceOutline(), Optional.empty());
-                };
-        return new JobResult(answer, JobWork.NONE.withUnreadable(List.of(reason)));
+        return JobResult.empty(job.task(), control, List.of(reason));
     }
 }

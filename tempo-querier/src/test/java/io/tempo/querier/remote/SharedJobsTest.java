@@ -149,4 +149,15 @@ final class SharedJobsTest extends LiveStoresFixture {
                 new Task.FindTraces(List.of()),
                 new Scope.Partitions(List.of(partitions), StoredBlocks.NONE));
     }
+
+    @Test
+    void aLiveStoreThatCatchesUpLeavesTracesToTheOtherZone() throws Exception {
+        TestLiveStore a = store("a", "zone-a").own(0).own(1).own(2);
+        a.lag = Duration.ofDays(20_000);
+        sharedBy(a, full("b", "zone-b"));
+        assertThat(sorted(kit.traceText(someTrace))).isEqualTo(EXPECTED.get("trace"));
+        ownedBy(a);
+        assertThat(kit.unreadable("{ }"))
+                .contains("partition 2 of the span log: its live-store has not read it yet");
+    }
 }

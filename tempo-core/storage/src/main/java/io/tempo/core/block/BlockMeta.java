@@ -59,7 +59,7 @@ public record BlockMeta(
         requireNonNull(startTime, "startTime");
         requireNonNull(endTime, "endTime");
         dedicatedColumns = COLUMNS.intern(List.copyOf(dedicatedColumns));
-        replaces = List.copyOf(replaces);
+        replaces = PackedIds.pack(replaces);
     }
 
     /** A block that takes the place of no others. */
@@ -132,5 +132,24 @@ public record BlockMeta(
     /** How many {@code bloom-n} objects there are. */
     public int bloomShardCount() {
         return bloomShards == 0 ? BloomFilter.LEGACY_SHARDS : bloomShards;
+    }
+
+    /** The same with another list of the blocks that it replaces. */
+    public BlockMeta withReplaces(List<UUID> blocks) {
+        return new BlockMeta(
+                format,
+                blockId,
+                tenantId,
+                startTime,
+                endTime,
+                totalObjects,
+                size,
+                compactionLevel,
+                totalRecords,
+                bloomShards,
+                footerSize,
+                dedicatedColumns,
+                replicationFactor,
+                blocks);
     }
 }

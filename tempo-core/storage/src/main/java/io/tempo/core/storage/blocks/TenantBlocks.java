@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The blocks of one tenant at one moment, so that each span is in one live block: a block that
@@ -24,10 +25,13 @@ public final class TenantBlocks {
     private final List<BlockMeta> live;
     private final List<BlockMeta> unmarked;
     private final List<CompactedBlock> compacted;
-    private final Set<UUID> replaced;
+    private final IdSet replaced;
 
     /** Null until it is needed. */
     private volatile Set<UUID> liveIds;
+
+    /** Null until it is needed. */
+    private volatile IdSet compactedIds;
 
     /**
      * Blocks as they are marked.
@@ -36,10 +40,7 @@ public final class TenantBlocks {
      * @param compacted with a {@code meta.compacted.json}
      */
     public TenantBlocks(Collection<BlockMeta> live, Collection<CompactedBlock> compacted) {
-        Set<UUID> merged = new HashSet<>();
-        for (BlockMeta meta : live) {
-            merged.addAll(meta.replaces());
-        }
+        IdSet merged = new IdSet(live.stream().map(BlockMeta::replaces));
         List<BlockMeta> current = new ArrayList<>(live.size());
         List<BlockMeta> past = new ArrayList<>();
         for (BlockMeta meta : live) {
@@ -71,7 +72,7 @@ public final class TenantBlocks {
 
     /**
      * Whether a block's content is in a live block, or was dropped from it on purpose. The block
-     * may have been deleted long ago.
+     * may have been deleted since; polls forget such blocks after a day.
      */
     public boolean isReplaced(UUID block) {
         return replaced.contains(block);
@@ -83,6 +84,21 @@ public final class TenantBlocks {
         if (ids == null) {
             ids = live.stream().map(BlockMeta::blockId).collect(Collectors.toUnmodifiableSet());
             liveIds = ids;
+        }
+        return ids.contains(block);
+    }
+
+    /** Whether a block is {@linkplain #compacted marked}, or was merged into one that is. */
+    public boolean isCompacted(UUID block) {
+        IdSet ids = compactedIds;
+        if (ids == null) {
+            List<BlockMeta> metas = compacted.stream().map(CompactedBlock::meta).toList();
+            ids =
+                    new IdSet(
+                            Stream.concat(
+                                    Stream.of(metas.stream().map(BlockMeta::blockId).toList()),
+                                    metas.stream().map(BlockMeta::replaces)));
+            compactedIds = ids;
         }
         return ids.contains(block);
     }

@@ -14,6 +14,7 @@ import org.slf4j.event.Level;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,6 +28,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
 
 /** Finds out what blocks one tenant has. */
 final class TenantPoll {
@@ -35,6 +37,9 @@ final class TenantPoll {
 
     /** More are needed only where others mark blocks all the time and do not say why. */
     private static final int MOST_LISTINGS = 5;
+
+    /** No live-store holds the spans of a block for longer. */
+    private static final Duration REMEMBERED = Duration.ofDays(1);
 
     private final BlockStore store;
     private final BlockList list;
@@ -130,13 +135,37 @@ final class TenantPoll {
         for (int listing = 1; ; listing++) {
             Instant before = clock.instant();
             List<ObjectInfo> objects = store.objects().list(tenant.value() + '/');
-            Found found = metas(tenant, BlockStore.blockIds(tenant, objects), known);
+            BlockStore.BlockIds ids = BlockStore.blockIds(tenant, objects);
+            Found found = metas(tenant, ids, known);
+            forgetDeleted(found.live, objects, ids, before.minus(REMEMBERED));
             TenantBlocks blocks = new TenantBlocks(found.live, found.compacted);
             if (listing == MOST_LISTINGS || !mayLackSuccessors(known, blocks)) {
                 return new Result(blocks, List.copyOf(found.damaged), before);
             }
             known = blocks;
         }
+    }
+
+    /**
+     * Takes deleted blocks out of {@link BlockMeta#replaces} of those that ended, and were written,
+     * before a time. The list would otherwise hold the id of every block of the retention period.
+     */
+    private static void forgetDeleted(
+            List<BlockMeta> live, List<ObjectInfo> objects, BlockStore.BlockIds ids, Instant time) {
+        Set<UUID> old = new HashSet<>();
+        for (ObjectInfo object : objects) {
+            if (object.key().endsWith('/' + BlockStore.META) && object.modified().isBefore(time)) {
+                BlockStore.blockOf(object.key()).ifPresent(old::add);
+            }
+        }
+        Predicate<UUID> exists = id -> ids.live().contains(id) || ids.compacted().containsKey(id);
+        live.replaceAll(
+                meta ->
+                        !meta.replaces().isEmpty()
+                                        && meta.endTime().isBefore(time)
+                                        && old.contains(meta.blockId())
+                                ? meta.withReplaces(meta.replaces().stream().filter(exists).toList())
+                                : meta);
     }
 
     /** Whether blocks are live no more, and nothing says that a live one has their content. */

@@ -570,4 +570,19 @@ class BlockListPollerTest {
         objects.put(key, BlockMetaJson.write(meta));
         return meta;
     }
+
+    @Test
+    void forgetsTheDeletedInputsOfAMergeAfterADay() throws IOException {
+        BlockMeta input = put(A);
+        UUID deleted = UUID.randomUUID();
+        clock.advance(Duration.ofDays(1_000)); // old spans, merged only now
+        store.publish(put(A).withReplaces(List.of(input.blockId(), deleted)));
+        clock.advance(Duration.ofHours(23));
+        poller.poll();
+        assertThat(list.blocks(A).isReplaced(deleted)).isTrue();
+        clock.advance(Duration.ofHours(2));
+        poller.poll();
+        assertThat(list.blocks(A).isReplaced(deleted)).isFalse();
+        assertThat(list.blocks(A).unmarked()).containsExactly(input);
+    }
 }

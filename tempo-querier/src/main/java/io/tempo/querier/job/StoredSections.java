@@ -1,0 +1,100 @@
+package io.tempo.querier.job;
+
+import com.google.common.base.Suppliers;
+
+import io.tempo.querier.job.StoredBlocks.Naming;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Names to live-stores only those stored blocks whose sections they hold, where a day's blocks are
+ * too many for each job.
+ *
+ * <p>A block's id does not tell its partition, so the first job on some partitions only asks for
+ * their sections. Every later result lists the sections that were read, and counts only if none of
+ * them is stored: another live-store may answer, or one that has read further. Thread-safe.
+ */
+public final class StoredSections {
+
+    /** A live-store that catches up may have further stored sections at every attempt. */
+    private static final int MOST_ATTEMPTS = 4;
+
+    private final Predicate<UUID> stored;
+    private final Supplier<StoredBlocks> all;
+    private final Map<List<Integer>, StoredBlocks> held;
+
+    /**
+     * The blocks of one block list.
+     *
+     * @param all names all that a live-store may hold
+     * @param held a concurrent map, empty at first, that all queries on this list share
+     */
+    public StoredSections(
+            Predicate<UUID> stored,
+            Supplier<StoredBlocks> all,
+            Map<List<Integer>, StoredBlocks> held) {
+        this.stored = stored;
+        this.all = Suppliers.memoize(all::get);
+        this.held = held;
+    }
+
+    boolean contains(UUID block) {
+        return stored.test(block);
+    }
+
+    /** A job as it is sent to another process first; unchanged if it needs no names. */
+    public static Job firstAttempt(Job job) {
+        if (job.scope() instanceof Scope.Partitions scope
+                && scope.stored().onDemand().isPresent()) {
+            StoredBlocks known = scope.stored().onDemand().get().held.get(scope.numbers());
+            return naming(
+                    job, known == null ? StoredBlocks.NONE.withNaming(Naming.NOT_YET) : known);
+        }
+        return job;
+    }
+
+    /**
+     * The job as it is to be sent again; empty if the result counts.
+     *
+     * @param sent the last attempt
+     * @param attempts how many there were
+     */
+    public static Optional<Job> nextAttempt(Job job, Job sent, int attempts, JobResult result) {
+        if (!(sent.scope() instanceof Scope.Partitions asked)
+                || asked.stored().naming() == Naming.ALL) {
+            return Optional.empty();
+        }
+        StoredSections sections =
+                ((Scope.Partitions) job.scope()).stored().onDemand().orElseThrow();
+        return sections.namesAfter(asked, attempts, result).map(names -> naming(job, names));
+    }
+
+    private Optional<StoredBlocks> namesAfter(
+            Scope.Partitions asked, int attempts, JobResult result) {
+        if (result.sections().isEmpty()) {
+            return Optional.of(all.get()); // a querier or live-store of version 0.4 or before
+        }
+        List<UUID> read = result.sections().get();
+        Set<UUID> names = new HashSet<>(read);
+        names.removeIf(stored.negate());
+        if (asked.stored().naming() == Naming.NOT_YET ? read.isEmpty() : names.isEmpty()) {
+            return Optional.empty();
+        }
+        names.addAll(asked.stored().named());
+        StoredBlocks next = StoredBlocks.of(names).withNaming(Naming.HELD);
+        held.put(asked.numbers(), next);
+        return Optional.of(attempts < MOST_ATTEMPTS ? next : all.get());
+    }
+
+    private static Job naming(Job job, StoredBlocks names) {
+        List<Integer> partitions = ((Scope.Partitions) job.scope()).numbers();
+        return new Job(job.tenant(), job.task(), new Scope.Partitions(partitions, names));
+    }
+}
