@@ -228,6 +228,11 @@ class BackendWorkerTest {
         JobSource recording =
                 new Passing() {
                     @Override
+                    public Optional<BlockJob> nextIndexJob(String worker) throws IOException {
+                        return server.scheduler.nextIndexJob(worker);
+                    }
+
+                    @Override
                     public boolean report(UUID job, BlockJobResult result) throws IOException {
                         results.add(result);
                         return super.report(job, result);
