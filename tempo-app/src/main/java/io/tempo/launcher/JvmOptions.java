@@ -1,11 +1,16 @@
 package io.tempo.launcher;
 
+import com.sun.management.OperatingSystemMXBean;
+
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The one list of JVM options, for {@code java -jar} and for the container image. An option of the
@@ -22,6 +27,7 @@ record JvmOptions(List<String> given, List<String> inherited) {
 
     private static final String HEAP = "-Xm[sx].*|-XX:(Max|Initial)(HeapSize|RAM).*";
     private static final String COLLECTOR = "-XX:\\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC";
+    private static final String REGION_COLLECTOR = "-XX:\\+Use(G1|Z|Shenandoah|Epsilon)GC";
     private static final String GENERATIONS = "-Xmn.*|-XX:.*(New|Survivor|Tenur|AdaptiveSize).*";
     private static final String COMPILER =
             "-XX:([-+]Tiered|Tier|CompileThreshold|InlineSmallCode|FreqInlineSize).*";
@@ -53,9 +59,13 @@ record JvmOptions(List<String> given, List<String> inherited) {
                     "-XX:FreqInlineSize=100");
 
     /** Enough for 100,000 spans a second; keeps the process below 1 GB of resident memory. */
-    private static final long HEAP_MEGABYTES = 640;
+    private static final long LEAST_HEAP_MEGABYTES = 640;
 
-    private static final long YOUNG_MEGABYTES = 80;
+    /** What queries need to keep a processor busy. */
+    private static final long MEGABYTES_PER_PROCESSOR = 256;
+
+    /** A larger heap has no compressed references, and so no start-up cache. */
+    private static final long MAX_HEAP_MEGABYTES = 30 << 10;
 
     /** The options that the user gave to this JVM. */
     static JvmOptions ofThisJvm() {
@@ -115,13 +125,14 @@ record JvmOptions(List<String> given, List<String> inherited) {
     List<String> withDefaults(List<String> arguments) {
         List<String> options = new ArrayList<>();
         boolean brief = isBrief(arguments);
+        long memory = memoryMegabytes();
+        int processors = isServer(arguments) ? Runtime.getRuntime().availableProcessors() : 1;
+        long heap = has(HEAP) ? givenHeap(memory) : defaultHeap(processors, memory);
         if (!has(HEAP)) {
-            // A JVM without options takes a quarter of the memory, so this is at most half.
-            long heap = Math.min(HEAP_MEGABYTES, 2 * (Runtime.getRuntime().maxMemory() >> 20));
             options.add("-Xmx" + heap + "m");
-            if (!brief && !has(COLLECTOR) && !has(GENERATIONS)) {
-                options.addAll(generations(heap));
-            }
+        }
+        if ((isServer(arguments) || !has(HEAP)) && !brief && !has(REGION_COLLECTOR) && !has(GENERATIONS)) {
+            options.addAll(generations(heap));
         }
         if (!has(COLLECTOR)) {
             options.add(brief ? "-XX:+UseSerialGC" : "-XX:+UseParallelGC");
@@ -155,27 +166,55 @@ record JvmOptions(List<String> given, List<String> inherited) {
         return new JvmOptions(options, inherited).withDefaults(arguments);
     }
 
+    /** Of the machine, or the limit of the container. */
+    private static long memoryMegabytes() {
+        return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize() >> 20;
+    }
+
+    /** In MiB: at most a quarter of the memory, or half of it on a small machine. */
+    static long defaultHeap(int processors, long memoryMegabytes) {
+        long wanted = Math.min(MAX_HEAP_MEGABYTES, MEGABYTES_PER_PROCESSOR * processors);
+        return Math.max(
+                Math.min(LEAST_HEAP_MEGABYTES, memoryMegabytes / 2), Math.min(wanted, memoryMegabytes / 4));
+    }
+
+    /** The heap that the JVM makes of the user's options, in MiB. */
+    private long givenHeap(long memoryMegabytes) {
+        double memory = megabytes("-XX:MaxRAM=").orElse(memoryMegabytes);
+        double percent = last("-XX:MaxRAMPercentage=(\\d+\\.?\\d*)").map(m -> Double.valueOf(m.group(1))).orElse(25.0);
+        return megabytes("-Xmx|-XX:MaxHeapSize=").orElse((long) (memory * percent / 100));
+    }
+
+    private Optional<Long> megabytes(String option) {
+        return last("(?:" + option + ")(\\d{1,18})([kKmMgGtT]?)").map(JvmOptions::megabytes);
+    }
+
+    private static long megabytes(Matcher size) {
+        int unit = List.of("", "k", "m", "g", "t").indexOf(size.group(2).toLowerCase(Locale.ROOT));
+        return Long.parseLong(size.group(1)) << (10 * unit) >> 20;
+    }
+
     /**
-     * A small young generation leaves most of the default heap to live data. Objects that survive
+     * A small young generation leaves most of the heap to live data. Objects that survive
      * one young collection are mostly columns, which would survive the next one too.
      */
     private static List<String> generations(long heapMegabytes) {
         return List.of(
-                "-Xmn" + Math.min(YOUNG_MEGABYTES, heapMegabytes / 5) + "m",
+                "-Xmn" + Math.max(1, heapMegabytes / 8) + "m",
                 "-XX:-UseAdaptiveSizePolicy",
                 "-XX:SurvivorRatio=6",
                 "-XX:MaxTenuringThreshold=1");
     }
 
     private boolean has(String kind) {
-        Pattern pattern = Pattern.compile(kind);
-        for (List<String> options : List.of(given, inherited)) {
-            for (String option : options) {
-                if (pattern.matcher(option).matches()) {
-                    return true;
-                }
-            }
-        }
-        return false;
+        return last(kind).isPresent();
+    }
+
+    /** The last option that matches, which is the one that the JVM takes. */
+    private Optional<Matcher> last(String kind) {
+        return Stream.concat(inherited.stream(), given.stream())
+                .map(Pattern.compile(kind)::matcher)
+                .filter(Matcher::matches)
+                .reduce((earlier, later) -> later);
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
@@ -22,17 +23,27 @@ final class JvmOptionsTest {
     @Test
     void aServerGetsHeapCollectorAndCompiler() {
         assertThat(given().withDefaults(List.of()))
-                .contains("-Xmx640m", "-Xmn80m", PARALLEL, LATE)
+                .anyMatch(option -> option.startsWith("-Xmx")).anyMatch(option -> option.startsWith("-Xmn")).contains(PARALLEL, LATE)
                 .containsAll(JvmOptions.REQUIRED);
     }
 
     @ParameterizedTest
+ @CsvSource({"2, 24000, 640", "2, 1000, 500", "8, 32000, 2048", "16, 64000, 4096", "16, 8000, 2000", "256, 1000000, 30720"})
+ void theDefaultHeapFollowsProcessorsAndMemory(int processors, long memory, long heap) {
+ assertThat(JvmOptions.defaultHeap(processors, memory)).isEqualTo(heap); }
+
+ @ParameterizedTest
+ @CsvSource({"-Xmx2g, -Xmn256m", "-Xmx1g -Xmx4096M, -Xmn512m", "-XX:MaxHeapSize=1073741824 -XX:+UseSerialGC, -Xmn128m", "-XX:MaxRAM=512m -XX:MaxRAMPercentage=60.0, -Xmn38m"})
+ void everyHeapGetsTheSameProportions(String heap, String young) {
+ assertThat(given(heap.split(" ", -1)).withDefaults(SERVER)).contains(young); }
+
+ @ParameterizedTest
     @ValueSource(strings = {"-Xmx2g", "-Xms1g", "-XX:MaxRAMPercentage=70"})
     void aHeapReplacesOnlyTheHeap(String heap) {
         JvmOptions options = given(heap);
         assertThat(options.withDefaults(SERVER))
                 .contains(PARALLEL, LATE)
-                .doesNotContain("-Xmx640m", "-Xmn80m")
+                .noneMatch(option -> option.matches("-Xmx.*m"))
                 .endsWith(heap);
         assertThat(options.areBoundToThisJvm()).isFalse();
         assertThat(options.nameACache()).isFalse();
@@ -45,7 +56,7 @@ final class JvmOptionsTest {
                 JvmOptions.inherited(Map.of(variable, " \"-XX:+UseG1GC\"  -Dsecret='a b'"));
         assertThat(inherited).containsExactly("-XX:+UseG1GC", "-Dsecret=a b");
         assertThat(new JvmOptions(List.of(), inherited).withDefaults(SERVER))
-                .contains("-Xmx640m", LATE)
+                .contains(LATE)
                 .noneMatch(option -> option.matches(".*(GC|secret.*|Xmn.*)"));
     }
 

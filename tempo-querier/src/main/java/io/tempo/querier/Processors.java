@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Limits how many scans compute at a time. A free processor goes to the query with the lowest
- * {@link QueryAccount#rank}, and within it to the oldest job. Thread-safe.
+ * {@link QueryAccount#rank}, and within it to the first job. Thread-safe.
  */
 final class Processors {
 
@@ -36,7 +36,7 @@ final class Processors {
     /**
      * Waits for a processor.
      *
-     * @param job numbers jobs in the order in which they began
+     * @param job as {@link io.tempo.querier.job.JobControl#sequence}
      * @throws CancellationException without a processor, if cancelled or interrupted meanwhile
      */
     void acquire(QueryAccount query, long job, BooleanSupplier cancelled) {

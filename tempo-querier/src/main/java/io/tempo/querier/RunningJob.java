@@ -24,7 +24,6 @@ final class RunningJob implements JobControl, ReadGate, AutoCloseable {
     private final JobControl control;
     private final QueryAccount query;
     private final Processors processors;
-    private final long number;
     private final Reservation memory;
 
     private Purpose purpose = Purpose.FETCH;
@@ -37,12 +36,11 @@ final class RunningJob implements JobControl, ReadGate, AutoCloseable {
     private boolean hasProcessor;
     private long computingSinceNanos;
 
-    RunningJob(JobControl control, QueryAccount query, Processors processors, long number) {
+    RunningJob(JobControl control, QueryAccount query, Processors processors) {
         this.control = control;
         this.query = query;
         this.processors = processors;
-        this.number = number;
-        this.memory = query.reserve(purpose);
+        this.memory = query.reserve(purpose, control.sequence());
     }
 
     /**
@@ -123,7 +121,7 @@ final class RunningJob implements JobControl, ReadGate, AutoCloseable {
     private void proceed() {
         checkCancelled();
         if (needsProcessor && !hasProcessor) {
-            processors.acquire(query, number, this::isCancelled);
+            processors.acquire(query, control.sequence(), this::isCancelled);
             hasProcessor = true;
             computingSinceNanos = System.nanoTime();
         }

@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
@@ -34,7 +33,6 @@ public final class ScanScheduler {
     private final Processors processors;
     private final DecodedTraces traces;
     private final long partBytes;
-    private final AtomicLong jobs = new AtomicLong();
 
     /** Of queries of other processes, while they have jobs here. */
     private final Map<Object, SharedAccount> accounts = new ConcurrentHashMap<>();
@@ -71,11 +69,12 @@ public final class ScanScheduler {
     }
 
     /**
-     * Into how many parts a table is divided. That must not depend on the load: {@code compare()}
-     * and sampling work on each part.
+     * Into how many parts a table is divided. That never depends on the load.
+     *
+     * @param fixed whether it must not depend on the size of the heap either
      */
-    int parts(long tableBytes) {
-        return Math.toIntExact(Math.ceilDiv(tableBytes, partBytes));
+    int parts(long tableBytes, boolean fixed) {
+        return Math.toIntExact(Math.ceilDiv(tableBytes, fixed ? partBytes : pool.capacity() / 6));
     }
 
     /**
@@ -99,9 +98,8 @@ public final class ScanScheduler {
 
     private JobResult run(
             QueryAccount query, JobControl control, Function<RunningJob, JobResult> work) {
-        long number = jobs.getAndIncrement();
         while (true) {
-            try (RunningJob running = new RunningJob(control, query, processors, number)) {
+            try (RunningJob running = new RunningJob(control, query, processors)) {
                 return work.apply(running);
             } catch (MemoryRevokedException e) {
                 // The next attempt waits until the job that needed the memory has it.

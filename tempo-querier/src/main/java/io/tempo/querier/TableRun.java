@@ -92,7 +92,7 @@ final class TableRun {
      * @throws CancellationException if the job was cancelled
      */
     void scan(Opener opener) {
-        int parts = scanOrDivide(opener, 0, visitor.takesParts());
+        int parts = scanOrDivide(opener, 0, true);
         for (int i = 0; i < parts; i++) {
             int part = i;
             scanOrDivide(gate -> part(opener.open(gate), part, parts), 0, false);
@@ -117,8 +117,8 @@ final class TableRun {
             job.begin(openBytes > 0 ? Purpose.SCAN : Purpose.FETCH, openBytes);
             TraceTable table = opener.open(job);
             long bytes = table.memoryBytes(visitor.needsAttributes());
-            int parts = mayDivide ? Math.min(scheduler.parts(bytes), table.traceCount()) : 1;
-            if (parts > 1) {
+            int parts = Math.min(scheduler.parts(bytes, visitor.dependsOnParts()), table.traceCount());
+            if (mayDivide && parts > 1) {
                 return parts;
             }
             if (!table.isRemote() || visitor.readAhead(table)) {

@@ -307,7 +307,10 @@ final class QueryRun implements JobQueue.Source {
         }
 
         @Override
-        public boolean isCancelled() {
+ public long sequence() { return position.index(); }
+
+@Override
+public boolean isCancelled() {
             return stopped;
         }
 

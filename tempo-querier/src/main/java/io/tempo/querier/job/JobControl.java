@@ -22,6 +22,11 @@ public interface JobControl {
         return Optional.empty();
     }
 
+    /** Orders the jobs of a query as their results are needed; the lowest comes first. */
+    default long sequence() {
+        return 0;
+    }
+
     /** States the heap bytes of the job's answer so far. May wait for them, or end the job. */
     default void hold(long answerBytes) {}
 

@@ -94,7 +94,7 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
             }
 
             @Override
-            public boolean takesParts() {
+            public boolean dependsOnParts() {
                 return true;
             }
 

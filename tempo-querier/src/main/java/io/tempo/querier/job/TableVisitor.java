@@ -21,8 +21,8 @@ public interface TableVisitor<A extends Answer> {
         return false;
     }
 
-    /** Whether the visitor accepts a large table in parts, which is slower but needs less heap. */
-    default boolean takesParts() {
+    /** Whether the answer depends on where a large table is divided, as a sample does. */
+    default boolean dependsOnParts() {
         return false;
     }
 

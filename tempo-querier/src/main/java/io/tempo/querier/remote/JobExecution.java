@@ -107,6 +107,11 @@ record JobExecution(int maxMessageBytes) {
         }
 
         @Override
+        public long sequence() {
+            return control.sequence();
+        }
+
+        @Override
         public long maxAnswerBytes() {
             return Math.min(control.maxAnswerBytes(), maxMessageBytes);
         }

@@ -340,6 +340,11 @@ public final class JobPuller implements AutoCloseable {
         }
 
         @Override
+        public long sequence() {
+            return id;
+        }
+
+        @Override
         public String toString() {
             return "job " + id;
         }

@@ -16,7 +16,6 @@ public final class QueryAccount implements AutoCloseable {
 
     private final long beganNanos;
     private final AtomicLong computedNanos = new AtomicLong();
-    private final AtomicLong reservations = new AtomicLong();
 
     /** By purpose. Guarded by the lock of {@link #memory}. */
     private final long[] held = new long[Purpose.values().length];
@@ -33,8 +32,10 @@ public final class QueryAccount implements AutoCloseable {
 
     /** A new, empty reservation. */
     public Reservation reserve(Purpose purpose) {
-        return new Reservation(this, reservations.getAndIncrement(), purpose);
-    }
+        return reserve(purpose, 0); }
+
+    /** Likewise. Of the query's reservations that wait, the lowest number is served first. */
+    public Reservation reserve(Purpose purpose, long number) { return new Reservation(this, number, purpose); }
 
     /**
      * Checks that the query may continue.

@@ -10,7 +10,6 @@ public final class Reservation implements AutoCloseable {
 
     final QueryAccount query;
 
-    /** Numbers the reservations of a query in the order of their creation. */
     final long number;
 
     // Guarded by the lock of QueryMemory.

@@ -100,9 +100,9 @@ public final class RowRange {
         return leaf >= 0 && file.mayHaveValues(rowGroup, leaf);
     }
 
-    /** Whether a leaf has a value in these rows, as far as that is known without reading any. */
+    /** Whether a leaf has a value in the row group, as far as that is known without reading any. */
     boolean isKnownToHaveValues(int leaf) {
-        return whole && leaf >= 0 && file.hasValues(rowGroup, leaf);
+        return leaf >= 0 && file.hasValues(rowGroup, leaf);
     }
 
     /** The entries of a leaf in these rows. */
