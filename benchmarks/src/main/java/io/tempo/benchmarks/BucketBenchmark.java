@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 
 /** Measures queries over days of traces in a bucket that answers late. Linux only. */
 @Command(
-        name = "BucketBenchmark",
+        name = "two-weeks",
         description = {
             "Writes days of traces, serves them as an S3 bucket that answers late, and asks a"
                     + " server with Tempo's API each question twice, in a new process. Prints"
@@ -30,10 +30,8 @@ import java.util.stream.IntStream;
         sortOptions = false)
 public final class BucketBenchmark implements Callable<Integer> {
 
-    private static final Duration QUIET = Duration.ofMillis(500);
-
     /** Blocks are neither merged nor deleted, so that every server gets the same. */
-    private static final String SETTINGS =
+    static final String SETTINGS =
             """
             query_frontend:
               query_end_cutoff: 0s
@@ -87,11 +85,6 @@ public final class BucketBenchmark implements Callable<Integer> {
 
     @Option(names = "--only", split = ",", description = "numbers of the questions to ask")
     private List<Integer> only = List.of();
-
-    /** Runs the benchmark; {@code --help} lists the arguments. */
-    public static void main(String[] arguments) {
-        BenchmarkCommand.run(new BucketBenchmark(), arguments);
-    }
 
     @Override
     public Integer call() throws IOException, InterruptedException, OtlpException {
@@ -149,7 +142,7 @@ public final class BucketBenchmark implements Callable<Integer> {
                             .boxed()
                             .filter(number -> only.isEmpty() || only.contains(number))
                             .toList();
-            String columns = "      s     CPU  reads      MB";
+            String columns = QueryCost.COLUMNS;
             System.out.printf("%-37s results | first%s | again%s%n", "", columns, columns);
             if (oneProcess) {
                 inNewProcess(numbers);
@@ -168,50 +161,38 @@ public final class BucketBenchmark implements Callable<Integer> {
                         boolean usesIndex = !scan && round % 2 == 0;
                         questions
                                 .get(number - 1)
-                                .ask(setup.api(), DaysOfTraces.WARM_UP_TENANT, data, usesIndex);
+                                .ask(
+                                        setup.api(),
+                                        DaysOfTraces.WARM_UP_TENANT,
+                                        data.startSeconds(),
+                                        data.endSeconds(),
+                                        usesIndex);
                     }
                 }
                 for (int number : numbers) {
                     BucketQuestion question = questions.get(number - 1);
-                    Cost first = measure(question, server);
-                    Cost again = measure(question, server);
+                    QueryCost first = measure(question, server);
+                    QueryCost again = measure(question, server);
                     System.out.printf(
                             "%2d %-34s %7d |      %s |      %s%n",
-                            number, question.name(), first.results, first.row(), again.row());
+                            number, question.name(), first.results(), first.row(), again.row());
                 }
                 server.stop();
             }
         }
 
-        private Cost measure(BucketQuestion question, MeasuredServer server)
+        private QueryCost measure(BucketQuestion question, MeasuredServer server)
                 throws IOException, InterruptedException {
-            awaitQuietBucket();
-            double cpu = server.cpuSeconds();
-            long reads = bucket.reads();
-            long bytes = bucket.bytes();
-            long began = System.nanoTime();
-            int results = question.ask(setup.api(), DaysOfTraces.TENANT, data, !scan);
-            double seconds = (System.nanoTime() - began) / 1e9;
-            double cpuSeconds = server.cpuSeconds() - cpu;
-            // Reads that the answer did not wait for count too.
-            awaitQuietBucket();
-            return new Cost(
-                    results, seconds, cpuSeconds, bucket.reads() - reads, bucket.bytes() - bytes);
-        }
-
-        private void awaitQuietBucket() throws InterruptedException {
-            long before;
-            do {
-                before = bucket.reads();
-                Thread.sleep(QUIET.plusMillis(delayMillis));
-            } while (bucket.reads() != before);
-        }
-    }
-
-    private record Cost(int results, double seconds, double cpuSeconds, long reads, long bytes) {
-
-        String row() {
-            return "%7.2f %7.2f %6d %7.1f".formatted(seconds, cpuSeconds, reads, bytes / 1e6);
+            return QueryCost.measure(
+                    server,
+                    bucket,
+                    () ->
+                            question.ask(
+                                    setup.api(),
+                                    DaysOfTraces.TENANT,
+                                    data.startSeconds(),
+                                    data.endSeconds(),
+                                    !scan));
         }
     }
 }

@@ -9,7 +9,7 @@ import java.net.URLEncoder;
 import java.util.List;
 
 /**
- * A request over all of some {@link DaysOfTraces}.
+ * A request over a time range.
  *
  * @param path with a {@code ?} and any parameters but the query and the time range
  * @param query TraceQL; empty if the request has none
@@ -80,15 +80,9 @@ record BucketQuestion(String name, String path, String query, String results, bo
                 name, "/api/metrics/query_range?step=1h&", query, "/series", true);
     }
 
-    /**
-     * Asks a server, and checks that the answer is complete and as expected.
-     *
-     * @param usesIndex false turns off indexes and the result cache; other servers ignore that
-     * @return the number of results
-     */
-    int ask(ServerApi api, String tenant, DaysOfTraces data, boolean usesIndex)
-            throws IOException, InterruptedException {
-        String uri = path + "start=" + data.startSeconds() + "&end=" + data.endSeconds();
+    /** The request's path and parameters, for a range in unix seconds. */
+    String uri(long start, long end, boolean usesIndex) {
+        String uri = path + "start=" + start + "&end=" + end;
         if (!query.isEmpty()) {
             uri +=
                     "&q="
@@ -97,6 +91,18 @@ record BucketQuestion(String name, String path, String query, String results, bo
         } else if (!usesIndex) {
             uri += "&index=false";
         }
+        return uri;
+    }
+
+    /**
+     * Asks a server, and checks that the answer is complete and as expected.
+     *
+     * @param usesIndex false turns off indexes and the result cache; other servers ignore that
+     * @return the number of results
+     */
+    int ask(ServerApi api, String tenant, long start, long end, boolean usesIndex)
+            throws IOException, InterruptedException {
+        String uri = uri(start, end, usesIndex);
         JsonNode found = api.query(tenant, uri).at(results);
         if (found.isEmpty() == findsSome) {
             throw new IOException(name + ": unexpectedly " + found.size() + " results of " + uri);

@@ -68,12 +68,12 @@ record DaysOfTraces(long endSeconds, int days, int blocks, long spans) {
         long bytes = 0;
         LoadShape shape = shape();
         for (int block = 0; block < blocks; block++) {
-            LoadData.Columns columns = new LoadData.Columns();
+            RequestColumns columns = new RequestColumns();
             for (int i = 0; i < requestsPerBlock(); i++) {
                 long number = (long) block * requestsPerBlock() + i;
-                columns.append(shape.request(number, startNanos(number)), 0, 1);
+                columns.append(shape.request(number, startNanos(number)));
                 if (number % REQUESTS_PER_ORDER == 0) {
-                    columns.append(order(number), 0, 1);
+                    columns.append(order(number));
                 }
             }
             SpanColumns all = columns.columns();
@@ -88,12 +88,22 @@ record DaysOfTraces(long endSeconds, int days, int blocks, long spans) {
     private static BlockMeta write(Path folder, String tenant, int block, SpanColumns columns)
             throws IOException {
         UUID id = UUID.nameUUIDFromBytes(ByteBuffer.allocate(4).putInt(block).array());
-        Path target = Files.createDirectories(folder.resolve(tenant).resolve(id.toString()));
         BlockVersion version = BlockVersion.VPARQUET5;
-        return BlockWriter.write(
-                columns,
+        return write(
+                folder,
                 BlockSpec.of(id, tenant, version)
                         .withDedicatedColumns(new DedicatedColumnChoice().of(version, columns)),
+                columns);
+    }
+
+    /** Writes a block into the folder of a bucket. */
+    static BlockMeta write(Path folder, BlockSpec spec, SpanColumns columns) throws IOException {
+        Path target =
+                Files.createDirectories(
+                        folder.resolve(spec.tenantId()).resolve(spec.blockId().toString()));
+        return BlockWriter.write(
+                columns,
+                spec,
                 name -> new BufferedOutputStream(Files.newOutputStream(target.resolve(name))));
     }
 

@@ -12,6 +12,7 @@ import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -26,7 +27,7 @@ final class ServerApi implements AutoCloseable {
     /** For requests that need no data; a server without multitenancy ignores it. */
     private static final String PROBE_TENANT = "single-tenant";
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int MAX_TRIES = 120;
 
     static {
@@ -81,13 +82,18 @@ final class ServerApi implements AutoCloseable {
      * @throws IOException unless all its spans were accepted in the end
      */
     int push(LoadRequest request) throws IOException, InterruptedException {
+        return push(request.tenant(), request.body(), request.isCompressed());
+    }
+
+    /** Likewise, for an encoded request. */
+    int push(String tenant, byte[] body, boolean gzip) throws IOException, InterruptedException {
         HttpRequest.Builder post =
                 HttpRequest.newBuilder(otlp.resolve("/v1/traces"))
                         .timeout(TIMEOUT)
                         .header("Content-Type", "application/x-protobuf")
-                        .header(TENANT, request.tenant())
-                        .POST(HttpRequest.BodyPublishers.ofByteArray(request.body()));
-        if (request.isCompressed()) {
+                        .header(TENANT, tenant)
+                        .POST(HttpRequest.BodyPublishers.ofByteArray(body));
+        if (gzip) {
             post.header("Content-Encoding", "gzip");
         }
         for (int refusals = 0; ; refusals++) {
@@ -97,7 +103,7 @@ final class ServerApi implements AutoCloseable {
                 return refusals;
             }
             if ((status != 429 && status != 503) || refusals == MAX_TRIES) {
-                throw failure(response, "spans of " + request.tenant());
+                throw failure(response, "spans of " + tenant);
             }
             Thread.sleep(1_000);
         }
@@ -126,6 +132,19 @@ final class ServerApi implements AutoCloseable {
             throw new IOException("partial answer for " + uri + ": " + partial.get());
         }
         return Json.MAPPER.readTree(response.body());
+    }
+
+    /** The HTTP status of a tenant's request; 0 if there is no answer in time. */
+    int status(String tenant, String uri, Duration patience)
+            throws IOException, InterruptedException {
+        try {
+            return send(HttpRequest.newBuilder(get(tenant, uri, JSON), (_, _) -> true)
+                            .timeout(patience)
+                            .build())
+                    .statusCode();
+        } catch (HttpTimeoutException e) {
+            return 0;
+        }
     }
 
     /** How many spans a tenant has in a time range. */

@@ -35,7 +35,10 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
     private static String yaml(int httpPort, int grpcPort, int otlpPort, String processors) {
         return """
         multitenancy_enabled: true
+        usage_report:
+          reporting_enabled: false
         server:
+          http_server_write_timeout: 2m
           http_listen_address: 127.0.0.1
           http_listen_port: %d
           grpc_listen_address: 127.0.0.1

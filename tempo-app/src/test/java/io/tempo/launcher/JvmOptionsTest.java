@@ -23,21 +23,37 @@ final class JvmOptionsTest {
     @Test
     void aServerGetsHeapCollectorAndCompiler() {
         assertThat(given().withDefaults(List.of()))
-                .anyMatch(option -> option.startsWith("-Xmx")).anyMatch(option -> option.startsWith("-Xmn")).contains(PARALLEL, LATE)
+                .anyMatch(option -> option.startsWith("-Xmx"))
+                .anyMatch(option -> option.startsWith("-Xmn"))
+                .contains(PARALLEL, LATE)
                 .containsAll(JvmOptions.REQUIRED);
     }
 
     @ParameterizedTest
- @CsvSource({"2, 24000, 640", "2, 1000, 500", "8, 32000, 2048", "16, 64000, 4096", "16, 8000, 2000", "256, 1000000, 30720"})
- void theDefaultHeapFollowsProcessorsAndMemory(int processors, long memory, long heap) {
- assertThat(JvmOptions.defaultHeap(processors, memory)).isEqualTo(heap); }
+    @CsvSource({
+        "2, 24000, 640",
+        "2, 1000, 500",
+        "8, 32000, 2048",
+        "16, 64000, 4096",
+        "16, 8000, 2000",
+        "256, 1000000, 30720"
+    })
+    void theDefaultHeapFollowsProcessorsAndMemory(int processors, long memory, long heap) {
+        assertThat(JvmOptions.defaultHeap(processors, memory)).isEqualTo(heap);
+    }
 
- @ParameterizedTest
- @CsvSource({"-Xmx2g, -Xmn256m", "-Xmx1g -Xmx4096M, -Xmn512m", "-XX:MaxHeapSize=1073741824 -XX:+UseSerialGC, -Xmn128m", "-XX:MaxRAM=512m -XX:MaxRAMPercentage=60.0, -Xmn38m"})
- void everyHeapGetsTheSameProportions(String heap, String young) {
- assertThat(given(heap.split(" ", -1)).withDefaults(SERVER)).contains(young); }
+    @ParameterizedTest
+    @CsvSource({
+        "-Xmx2g, -Xmn256m",
+        "-Xmx1g -Xmx4096M, -Xmn512m",
+        "-XX:MaxHeapSize=1073741824 -XX:+UseSerialGC, -Xmn128m",
+        "-XX:MaxRAM=512m -XX:MaxRAMPercentage=60.0, -Xmn38m"
+    })
+    void everyHeapGetsTheSameProportions(String heap, String young) {
+        assertThat(given(heap.split(" ", -1)).withDefaults(SERVER)).contains(young);
+    }
 
- @ParameterizedTest
+    @ParameterizedTest
     @ValueSource(strings = {"-Xmx2g", "-Xms1g", "-XX:MaxRAMPercentage=70"})
     void aHeapReplacesOnlyTheHeap(String heap) {
         JvmOptions options = given(heap);

@@ -32,10 +32,13 @@ public final class QueryAccount implements AutoCloseable {
 
     /** A new, empty reservation. */
     public Reservation reserve(Purpose purpose) {
-        return reserve(purpose, 0); }
+        return reserve(purpose, 0);
+    }
 
     /** Likewise. Of the query's reservations that wait, the lowest number is served first. */
-    public Reservation reserve(Purpose purpose, long number) { return new Reservation(this, number, purpose); }
+    public Reservation reserve(Purpose purpose, long number) {
+        return new Reservation(this, number, purpose);
+    }
 
     /**
      * Checks that the query may continue.

@@ -1,0 +1,31 @@
+package io.tempo.benchmarks;
+
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ScopeType;
+
+/** The entry point of {@code benchmarks.jar}: a subcommand for each figure of the manual. */
+@Command(
+        name = "benchmarks",
+        description = "Measures a server with Tempo's API and configuration. Linux only.",
+        subcommands = {IngestCost.class, Investigation.class, Spike.class, BucketBenchmark.class},
+        scope = ScopeType.INHERIT,
+        mixinStandardHelpOptions = true,
+        showDefaultValues = true,
+        sortOptions = false)
+public final class Benchmarks {
+
+    private Benchmarks() {}
+
+    /** Runs a subcommand and exits; a failure is one line, without a stack trace. */
+    public static void main(String[] arguments) {
+        System.exit(
+                new CommandLine(new Benchmarks())
+                        .setExecutionExceptionHandler(
+                                (failure, line, _) -> {
+                                    line.getErr().println(failure.getMessage());
+                                    return 1;
+                                })
+                        .execute(arguments));
+    }
+}
