@@ -25,7 +25,7 @@ import java.util.stream.Stream;
         name = "ingest",
         description =
                 "Sends the busy fleet's spans, and prints what they have cost once the server has"
-                    + " merged and indexed them in a bucket.")
+                        + " merged and indexed them in a bucket.")
 final class IngestCost implements Callable<Integer> {
 
     private static final String SETTINGS =

@@ -13,7 +13,7 @@ import java.util.concurrent.Callable;
         name = "investigation",
         description =
                 "Asks each query of an investigation once over six busy hours in a bucket, after"
-                    + " two rounds on the first half hour.")
+                        + " two rounds on the first half hour.")
 final class Investigation implements Callable<Integer> {
 
     /** As Traces Drilldown writes it. */
@@ -47,7 +47,7 @@ final class Investigation implements Callable<Integer> {
                         "rate() of status 5xx by tier",
                         step,
                         "{ span.http.response.status_code >= 500 } | rate() by"
-                            + " (span.customer.tier)"),
+                                + " (span.customer.tier)"),
                 metrics(
                         "histogram of database calls",
                         seconds / 24,

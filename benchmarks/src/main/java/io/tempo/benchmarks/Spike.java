@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
         name = "spike",
         description =
                 "Sends spans and opens a trace each second: first in calm, then while clients ask"
-                    + " random queries of the investigation.")
+                        + " random queries of the investigation.")
 final class Spike implements Callable<Integer> {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

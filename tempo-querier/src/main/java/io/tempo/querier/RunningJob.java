@@ -16,10 +16,10 @@ import java.util.concurrent.CancellationException;
 final class RunningJob implements JobControl, ReadGate, AutoCloseable {
 
     /** Memory is reserved in such steps. The first also covers the thread and a footer. */
-    static final long STEP_BYTES = 256 << 10;
+    private static final long STEP_BYTES = 256 << 10;
 
-    /** The columns that are made of decoded pages take about half as much again. */
-    private static final double COLUMN_FACTOR = 1.5;
+    /** The columns that are made of decoded pages take a little more than these. */
+    private static final double COLUMN_FACTOR = 1.25;
 
     private final JobControl control;
     private final QueryAccount query;

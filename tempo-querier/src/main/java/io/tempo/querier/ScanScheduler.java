@@ -26,8 +26,11 @@ public final class ScanScheduler {
     /** Enough to hide 100 ms a request; a store has 256 connections. */
     private static final int MAX_WAITING_SCANS = 128;
 
-    /** A metrics query scans a table in parts of about this much heap. */
-    private static final long PART_BYTES = 64 << 20;
+    /** Heap for each waiting scan, whose thread takes memory outside of the heap too. */
+    private static final long BYTES_PER_WAITING_SCAN = 3 << 20;
+
+    /** The fixed size of a part of a table. It fits the heap of a container of 512 MiB. */
+    private static final long PART_BYTES = 40 << 20;
 
     private final MemoryPool pool;
     private final Processors processors;
@@ -41,10 +44,10 @@ public final class ScanScheduler {
 
     /** A scheduler under which so many scans compute at a time. */
     public ScanScheduler(MemoryPool pool, int processors) {
-        this(pool, processors, PART_BYTES);
+        this(pool, processors, pool.capacity() / 6);
     }
 
-    /** Likewise, with another size of the parts of tables. */
+    /** Likewise; tables are scanned in parts of about so many heap bytes. */
     public ScanScheduler(MemoryPool pool, int processors, long partBytes) {
         this.pool = pool;
         this.processors = new Processors(processors);
@@ -61,7 +64,7 @@ public final class ScanScheduler {
 
     /** How many scans should be started beyond those that compute, with blocks in a bucket. */
     public int waitingScans() {
-        return Math.clamp(pool.capacity() / 8 / RunningJob.STEP_BYTES, 1, MAX_WAITING_SCANS);
+        return Math.clamp(pool.capacity() / BYTES_PER_WAITING_SCAN, 1, MAX_WAITING_SCANS);
     }
 
     DecodedTraces traces() {
@@ -74,7 +77,7 @@ public final class ScanScheduler {
      * @param fixed whether it must not depend on the size of the heap either
      */
     int parts(long tableBytes, boolean fixed) {
-        return Math.toIntExact(Math.ceilDiv(tableBytes, fixed ? partBytes : pool.capacity() / 6));
+        return Math.toIntExact(Math.ceilDiv(tableBytes, fixed ? PART_BYTES : partBytes));
     }
 
     /**

@@ -95,7 +95,7 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
             @Override
             public boolean dependsOnParts() {
-                return true;
+                return plan.isApproximate();
             }
 
             @Override

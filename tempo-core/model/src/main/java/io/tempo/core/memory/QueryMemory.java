@@ -38,7 +38,7 @@ public final class QueryMemory {
     private static final int RATIO = 3;
 
     /** Of the pool: jobs get this much even if all accounts are full, which is rare and brief. */
-    private static final double LEAST_FOR_JOBS = 1.0 / 4;
+    private static final double LEAST_FOR_JOBS = 1.0 / 3;
 
     private static final long CANCELLATION_CHECK_MILLIS = 100;
 

@@ -130,7 +130,7 @@ final class MemoryPoolTest {
         Reservation answer = large.reserve(Purpose.ANSWER);
         assertThat(answer.trySet(1200)).isTrue();
 
-        CompletableFuture<Void> small = waitFor(queries.open("t").reserve(Purpose.SCAN), 1000);
+        CompletableFuture<Void> small = waitFor(queries.open("t").reserve(Purpose.SCAN), 1100);
         assertThatThrownBy(large::check).hasMessageContaining("largest query");
         pool.rebalance();
         answer.close();

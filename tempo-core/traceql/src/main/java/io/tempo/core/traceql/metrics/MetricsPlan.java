@@ -115,6 +115,11 @@ public final class MetricsPlan {
         return units.stream().anyMatch(unit -> unit.function() instanceof MetricsFunction.Compare);
     }
 
+    /** Whether it samples the spans of each table, or keeps only the frequent values of each. */
+    public boolean isApproximate() {
+        return comparesAttributes() || units.stream().anyMatch(unit -> !unit.sampling().equals(Sampling.NONE));
+    }
+
     /** Whether it reads all attributes, to compare them or to search for words. */
     public boolean readsAllAttributes() {
         return comparesAttributes()
