@@ -40,6 +40,7 @@
     <version.opentelemetry>1.69.1</version.opentelemetry>
     <version.kafka>4.4.0</version.kafka>
     <version.awssdk>2.59.7</version.awssdk>
+    <version.msk-iam>2.4.0</version.msk-iam>
     <version.google-storage>v1-rev20261107-2.9.2</version.google-storage>
     <version.google-http>2.2.1</version.google-http>
     <version.google-auth>1.61.0</version.google-auth>
@@ -184,6 +185,11 @@
           <!-- Only for asynchronous clients; brings a Netty of its own. -->
           <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
         </exclusions>
+      </dependency>
+      <!-- The jar has the parts of AWS's SDK that it needs through tempo-core/cloud. -->
+      <dependency>
+        <groupId>software.amazon.msk</groupId><artifactId>aws-msk-iam-auth</artifactId><version>${version.msk-iam}</version>
+        <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
       </dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId><version>${version.awssdk}</version></dependency>
       <dependency>

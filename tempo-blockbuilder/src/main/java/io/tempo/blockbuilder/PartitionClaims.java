@@ -138,8 +138,8 @@ final class PartitionClaims {
         if (!share.isEmpty() && !share.equals(adopted)) {
             LOG.warn(
                     "also building blocks of partitions {}, which are configured for no running"
-                        + " block-builder; without block_builder.partitions_per_instance and"
-                        + " assigned_partitions, Kafka assigns all partitions",
+                            + " block-builder; without block_builder.partitions_per_instance and"
+                            + " assigned_partitions, Kafka assigns all partitions",
                     share);
         }
         adopted = share;

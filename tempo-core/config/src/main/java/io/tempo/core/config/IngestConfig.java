@@ -5,6 +5,7 @@ import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /** Block {@code ingest}: the span log between distributors and the rest. */
 public record IngestConfig(Kafka kafka) {
@@ -35,6 +36,8 @@ public record IngestConfig(Kafka kafka) {
             String saslMechanism,
             String saslUsername,
             Secret saslPassword,
+            @Inline OAuthBearer oauthBearer,
+            @Inline MskIam mskIam,
             boolean tlsEnabled,
             @Inline ClientTlsConfig tls,
             String consumerGroup,
@@ -56,6 +59,8 @@ public record IngestConfig(Kafka kafka) {
                     s.text("sasl_mechanism"),
                     s.text("sasl_username"),
                     s.secret("sasl_password"),
+                    OAuthBearer.of(s),
+                    MskIam.of(s),
                     s.bool("tls_enabled"),
                     ClientTlsConfig.of(s),
                     s.text("consumer_group"),
@@ -65,6 +70,44 @@ public record IngestConfig(Kafka kafka) {
                     s.number("producer_max_buffered_bytes"),
                     s.text("producer_compression"),
                     s.duration("consumer_group_lag_metric_update_interval"));
+        }
+    }
+
+    /** The token for {@code OAUTHBEARER}, or where it is read. */
+    public record OAuthBearer(
+            Secret saslOauthbearerToken,
+            Map<String, String> saslOauthbearerExtensions,
+            String saslOauthbearerFilePath,
+            String saslOauthbearerHttpSocketPath,
+            Duration saslOauthbearerHttpSocketTimeout) {
+
+        static OAuthBearer of(Section s) {
+            return new OAuthBearer(
+                    s.secret("sasl_oauthbearer_token"),
+                    s.textMap("sasl_oauthbearer_extensions"),
+                    s.text("sasl_oauthbearer_file_path"),
+                    s.text("sasl_oauthbearer_http_socket_path"),
+                    s.duration("sasl_oauthbearer_http_socket_timeout"));
+        }
+    }
+
+    /** The keys for {@code AWS_MSK_IAM}, or where they are read. */
+    public record MskIam(
+            Secret saslMskIamAccessKey,
+            Secret saslMskIamSecretKey,
+            Secret saslMskIamSessionToken,
+            String saslMskIamFilePath,
+            String saslMskIamHttpSocketPath,
+            Duration saslMskIamHttpSocketTimeout) {
+
+        static MskIam of(Section s) {
+            return new MskIam(
+                    s.secret("sasl_msk_iam_access_key"),
+                    s.secret("sasl_msk_iam_secret_key"),
+                    s.secret("sasl_msk_iam_session_token"),
+                    s.text("sasl_msk_iam_file_path"),
+                    s.text("sasl_msk_iam_http_socket_path"),
+                    s.duration("sasl_msk_iam_http_socket_timeout"));
         }
     }
 }

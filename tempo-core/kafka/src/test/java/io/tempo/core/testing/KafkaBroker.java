@@ -138,7 +138,7 @@ public final class KafkaBroker implements KafkaServer {
         return "127.0.0.1:" + port;
     }
 
-    /** Where clients begin that log in with SASL PLAIN. */
+    /** Where clients begin that log in with SASL PLAIN or OAUTHBEARER. */
     public String saslAddress() {
         return "127.0.0.1:" + saslPort;
     }
@@ -344,7 +344,7 @@ public final class KafkaBroker implements KafkaServer {
                         "listener.security.protocol.map",
                         "PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
                         "sasl.enabled.mechanisms",
-                        "PLAIN",
+                        "PLAIN,OAUTHBEARER",
                         "listener.name.sasl_plaintext.plain.sasl.jaas.config",
                         "org.apache.kafka.common.security.plain.PlainLoginModule required user_%s=\"%s\";"
                                 .formatted(
@@ -376,6 +376,10 @@ public final class KafkaBroker implements KafkaServer {
                         "background.threads", "1",
                         "num.network.threads", "1",
                         "num.io.threads", "2"));
+        // Takes unsigned JWTs that have not expired.
+        server.put(
+                "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config",
+                "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;");
         // Who has not logged in may do everything; SASL_USER all that is not denied to it.
         server.put(
                 "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");

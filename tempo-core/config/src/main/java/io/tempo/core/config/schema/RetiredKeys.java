@@ -76,9 +76,12 @@ public final class RetiredKeys {
                     new Rule(
                             "(overrides.defaults.)?metrics_generator.processor.local_blocks"
                                 + "|overrides.defaults.metrics_generator_processor_local_blocks_\\w+"
-                                + "|metrics_generator.(traces(_query)?_storage|query_timeout)",
+                                + "|metrics_generator.(traces(_query)?_storage|query_timeout"
+                                + "|disable_local_blocks)",
                             "Tempo 3 answers metrics queries without it"),
-                    new Rule("block_builder.block.version", "use storage.trace.block.version"),
+                    new Rule(
+                            "block_builder.(block|wal).version|live_store.wal.version",
+                            "use storage.trace.block.version"),
                     new Rule(
                             "live_store.block_config|storage.trace.wal.version",
                             "use storage.trace.block"),
@@ -87,7 +90,8 @@ public final class RetiredKeys {
                             "Tempo 3 has no such receiver; its clients have to send OTLP"),
                     new Rule(
                             "search_enabled|autocomplete_filtering_enabled"
-                                    + "|storage.trace.azure.use_v2_sdk",
+                                + "|(storage.trace|overrides.user_configurable_overrides.client)"
+                                + ".azure.use_v2_sdk",
                             "it is always on"),
                     new Rule(
                             "metrics_generator_enabled",
@@ -99,10 +103,16 @@ public final class RetiredKeys {
                             "Tempo 3 has no serverless search"),
                     new Rule(
                             "query_frontend.(tolerate_failed_blocks|querier_forget_delay"
-                                    + "|(trace_by_id.)?hedge_requests_(at|up_to))",
+                                    + "|(trace_by_id.)?hedge_requests_(at|up_to))"
+                                    + "|metrics_generator.(disable_grpc"
+                                    + "|processor.span_metrics.subprocessors)"
+                                    + "|backend_scheduler.(tenant_measurement_interval"
+                                    + "|provider.compaction.backoff)",
                             "Tempo 3 has no such setting"),
                     new Rule(
                             "(compactor.compaction|backend_worker.compaction"
+                                    + "|backend_scheduler.provider.compaction.compaction"
+                                    + "|block_builder.(block|wal)|live_store.wal"
                                     + "|storage.trace.(block|wal)).(v2_\\w+|(search_)?encoding"
                                     + "|(index_downsample|index_page_size|search_page_size"
                                     + "|chunk_size|flush_size)_bytes|iterator_buffer_size"

@@ -209,4 +209,24 @@ final class ConfigMigrationTest {
             assertThat(migrated(yaml)).as(yaml).isEqualTo(ConfigLoader.fromYaml(yaml));
         }
     }
+
+    @Test
+    void dropsTheKeysThatOnlyTemposPrintedDefaultsHave() {
+        Config config =
+                migrated(
+"""
+metrics_generator:
+  disable_local_blocks: false
+  disable_grpc: false
+  processor: {span_metrics: {subprocessors: {0: true, 1: true}}}
+block_builder: {wal: {v2_encoding: none, search_encoding: none, version: vParquet4}}
+live_store: {wal: {v2_encoding: none, search_encoding: none, version: vParquet4}}
+overrides: {user_configurable_overrides: {client: {azure: {use_v2_sdk: false}}}}
+backend_scheduler:
+  tenant_measurement_interval: 1m
+  maintenance_interval: 2m
+  provider: {compaction: {backoff: {min_period: 1s}, compaction: {v2_in_buffer_bytes: 1}}}
+""");
+        assertThat(config.backendScheduler().maintenanceInterval()).hasMinutes(2);
+    }
 }

@@ -43,11 +43,16 @@ public final class KafkaClientSettings {
         Map<String, Object> settings =
                 connection(kafka.address(), kafka.clientId(), kafka.dialTimeout());
         Map<String, Object> login =
-                sasl(
-                        "ingest.kafka.sasl_",
-                        kafka.saslMechanism(),
-                        kafka.saslUsername(),
-                        kafka.saslPassword());
+                switch (kafka.saslMechanism()) {
+                    case "OAUTHBEARER" -> OAuthBearerLogin.settings(kafka.oauthBearer());
+                    case "AWS_MSK_IAM" -> MskIamLogin.settings(kafka.mskIam());
+                    default ->
+                            sasl(
+                                    "ingest.kafka.sasl_",
+                                    kafka.saslMechanism(),
+                                    kafka.saslUsername(),
+                                    kafka.saslPassword());
+                };
         try {
             secure(
                     settings,

@@ -209,7 +209,7 @@ class KafkaSpanSinkTest extends SpanSinkKit<SimulatedKafka> {
     }
 
     @Test
-    void aMechanismThatIsNotSupportedIsSaid() {
+    void aMechanismWithoutCredentialsIsRefused() {
         assertThatThrownBy(
                         () ->
                                 new KafkaSpanSink(
@@ -217,10 +217,10 @@ class KafkaSpanSinkTest extends SpanSinkKit<SimulatedKafka> {
                                         config(
                                                 "x",
                                                 broker.address(),
-                                                "    sasl_mechanism: AWS_MSK_IAM\n"),
+                                                "    sasl_mechanism: OAUTHBEARER\n"),
                                         registry))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("AWS_MSK_IAM is not supported");
+                .hasMessageContaining("OAUTHBEARER needs exactly one");
     }
 
     @Test
