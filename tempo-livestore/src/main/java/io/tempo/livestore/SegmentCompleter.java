@@ -99,7 +99,7 @@ final class SegmentCompleter {
             LOG.debug(
                     "Completed segment {} of tenant {}: {}", segment.blockId, tenant.id(), block);
             return true;
-        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError | LinkageError e) {
             if (tasks.isClosed() || isClosed()) {
                 LOG.info("Block {} was not written because the live-store is stopping", segment.blockId);
                 return false;

@@ -67,6 +67,8 @@ public final class TempoProcess implements AutoCloseable {
         Composition composition = Composition.of(loaded.config().target());
         Shell shell = null;
         try {
+            Path data = loaded.config().liveStore().wal().path().toAbsolutePath();
+            NativeLibraries.load(data.resolveSibling(".libraries"));
             shell = new Shell(loaded);
             OverridesPart.add(shell, loaded.effective().defaultLimits());
             composition.start(shell);
