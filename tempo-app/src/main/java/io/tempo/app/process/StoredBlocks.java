@@ -68,6 +68,17 @@ final class StoredBlocks {
                         shell.clock(),
                         shell.metrics());
         shell.onStart("reading the list of blocks", poller::start);
+        PeriodicTask ownFolders =
+                new PeriodicTask(
+                        "own-folders",
+                        "writing the empty tenant indexes that Tempo expects failed",
+                        shell.metrics(),
+                        () -> {
+                            if (builds.getAsBoolean()) {
+                                store.writeIndexesOfOwnFolders(shell.clock().instant());
+                            }
+                        });
+        shell.serving("own-folders", ownFolders).start(pollSettings(shell).interval());
         return shell.serving(
                 "blocklist-poller",
                 poller,

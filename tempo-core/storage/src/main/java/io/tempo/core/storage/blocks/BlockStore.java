@@ -470,6 +470,20 @@ public final class BlockStore implements AutoCloseable {
         return TenantIndexCodec.readProtobuf(bytes, protobuf);
     }
 
+    /**
+     * Writes an empty tenant index into {@code @index/} and {@code @peers/}, where they exist. Tempo
+     * takes every top folder for a tenant, and one without a recent index for a broken one.
+     */
+    public void writeIndexesOfOwnFolders(Instant now) throws IOException {
+        for (String folder : objects.listFolders("")) {
+            if (folder.equals("@index") || folder.equals("@peers")) {
+                objects.put(
+                        folder + '/' + TENANT_INDEX_JSON,
+                        TenantIndexCodec.writeJson(new TenantIndex(now, TenantBlocks.NONE)));
+            }
+        }
+    }
+
     /** Writes both forms of a tenant's index, or deletes both if it has no blocks. */
     public void writeIndex(TenantId tenant, TenantIndex index) throws IOException {
         String protobuf = tenant.value() + '/' + TENANT_INDEX_PROTOBUF;

@@ -585,4 +585,13 @@ class BlockListPollerTest {
         assertThat(list.blocks(A).isReplaced(deleted)).isFalse();
         assertThat(list.blocks(A).unmarked()).containsExactly(input);
     }
+
+    @Test
+    void ownFoldersLookLikeEmptyTenantsToTempo() throws IOException {
+        objects.put("@index/a/catalog", new byte[1]);
+        store.writeIndexesOfOwnFolders(clock.instant());
+        assertThat(TenantIndexCodec.readJson(objects.get("@index/index.json.gz"), ""))
+                .isEqualTo(new TenantIndex(clock.instant(), TenantBlocks.NONE));
+        assertThat(objects.listFolders("")).containsExactly("@index");
+    }
 }
