@@ -1,182 +1,243 @@
 package io.tempo.benchmarks;
 
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One process of each component on this machine, beside a running broker, with blocks in a folder
- * that they share. Not thread-safe.
+ * A Kafka broker and one process of each component, on the loopback address. The configuration
+ * suits this project and Tempo. A picocli mixin; {@link #close} may be called from any thread.
  */
 final class LocalCluster implements AutoCloseable {
 
-    private static final int FIRST_PORT = 13_200;
-    private static final int OTLP_PORT = 14_318;
-    private static final List<String> TARGETS =
-            List.of("distributor", "live-store", "block-builder", "query-frontend", "querier");
-
-    /** As {@code docker/entrypoint.sh} gives them to a component, without its start-up cache. */
-    private static final List<String> JVM_OPTIONS =
+    /** In the order of their ports. */
+    static final List<String> TARGETS =
             List.of(
-                    "-Xmx640m",
-                    "-XX:+UseParallelGC",
-                    "-XX:Tier4InvocationThreshold=15000",
-                    "-XX:Tier4MinInvocationThreshold=2000",
-                    "-XX:Tier4CompileThreshold=40000",
-                    "-XX:Tier4BackEdgeThreshold=120000",
-                    "-XX:InlineSmallCode=1000",
-                    "--enable-native-access=ALL-UNNAMED",
-                    "--sun-misc-unsafe-memory-access=allow");
+                    "query-frontend",
+                    "querier",
+                    "backend-scheduler",
+                    "backend-worker",
+                    "live-store",
+                    "block-builder",
+                    "metrics-generator",
+                    "distributor");
 
-    private final HttpClient http = HttpClient.newHttpClient();
-    private final Path jar;
-    private final String kafka;
-    private final int partitions;
-    private final Path directory;
-    private final Map<String, Process> processes = new LinkedHashMap<>();
+    private static final String BROKER = "kafka";
+    private static final Duration START = Duration.ofMinutes(5);
 
-    LocalCluster(Path jar, String kafka, int partitions, Path directory) {
-        this.partitions = partitions;
-        this.jar = jar;
-        this.kafka = kafka;
-        this.directory = directory;
-    }
+    // Distances from the first port; a component adds its number to the first two.
+    private static final int GRPC = 10;
+    private static final int GOSSIP = 20;
+    private static final int KAFKA = 30;
+
+    @Parameters(
+            arity = "1..*",
+            paramLabel = "SERVER",
+            description = "command that runs a component, after --: java -jar tempo.jar")
+    private List<String> server;
+
+    @Option(names = "--directory", description = "for data and logs")
+    private Path directory = Path.of("tempo-data", "components");
+
+    @Option(names = "--kafka-jars", description = "folder with a broker's libraries")
+    private Path kafkaJars = Path.of("tests/servers/kafka/target/lib");
+
+    @Option(names = "--port", description = "of the API and the UI; the next 31 are used, too")
+    private int port = 3200;
+
+    @Option(names = "--otlp-port", description = "of OTLP/HTTP; OTLP/gRPC has the one before")
+    private int otlpPort = 4318;
+
+    @Option(
+            names = "--s3",
+            description =
+                    "host:port of a store with the bucket, key and secret 'tempo', in place of a"
+                            + " folder")
+    private String s3 = "";
+
+    @Option(
+            names = "--partitions",
+            description = "of the topic; Tempo uses one for each live-store")
+    private int partitions = 1;
+
+    private final SequencedMap<String, Process> processes = new LinkedHashMap<>();
+    private boolean closed;
 
     /** Returns when all components are ready. */
     void start() throws IOException, InterruptedException {
-        for (int i = 0; i < TARGETS.size(); i++) {
-            String target = TARGETS.get(i);
-            Path yaml = Files.createDirectories(directory.resolve(target)).resolve("tempo.yaml");
-            Files.writeString(yaml, yaml(i));
-            processes.put(
-                    target,
-                    process(target, "-target=" + target, "-config.file=" + yaml.toAbsolutePath()));
+        for (int own : List.of(port, port + KAFKA, otlpPort)) {
+            if (isOpen(own)) {
+                throw new IOException("port " + own + " is in use; see --port and --otlp-port");
+            }
+        }
+        Instant deadline = Instant.now().plus(START);
+        startBroker();
+        while (!isOpen(port + KAFKA)) {
+            pause(BROKER, deadline);
         }
         for (String target : TARGETS) {
-            while (!get(target, "/ready").startsWith("200")) {
-                if (!processes.get(target).isAlive()) {
-                    throw new IOException(target + " has ended, see " + directory);
+            List<String> command = new ArrayList<>(server);
+            command.add("-target=" + target);
+            command.add("-config.file=" + configure(target, "component.yaml"));
+            launch(target, command);
+        }
+        for (String target : TARGETS) {
+            try (ServerApi api = api(target)) {
+                while (!isReady(api)) {
+                    pause(target, deadline);
                 }
-                Thread.sleep(100);
             }
         }
     }
 
-    /** The command that runs the jar as the components are run. */
-    List<String> command(String... arguments) {
-        List<String> command = new ArrayList<>(List.of("java"));
-        command.addAll(JVM_OPTIONS);
-        command.addAll(List.of("-jar", jar.toAbsolutePath().toString()));
-        command.addAll(List.of(arguments));
-        return command;
-    }
-
-    /** Runs the jar, with its output in a file of the given name. */
-    Process process(String name, String... arguments) throws IOException {
-        return new ProcessBuilder(command(arguments))
-                .redirectErrorStream(true)
-                .redirectOutput(directory.resolve(name + ".log").toFile())
-                .start();
-    }
-
-    private String yaml(int index) {
-        return """
-        server:
-          http_listen_port: %d
-          grpc_listen_port: %d
-        distributor:
-          receivers:
-            otlp:
-              protocols:
-                http:
-                  endpoint: localhost:%d
-        ingest:
-          kafka:
-            address: %s
-            topic: %s
-            auto_create_topic_default_partitions: %d
-        live_store:
-          ring:
-            instance_id: live-store-0
-            instance_addr: localhost
-          wal:
-            path: %s/live
-        block_builder:
-          instance_id: block-builder-0
-          consume_cycle_duration: 1m
-        overrides:
-          defaults:
-            ingestion:
-              rate_limit_bytes: 1000000000
-              burst_size_bytes: 1000000000
-              max_traces_per_user: 0
-        query_frontend:
-          query_end_cutoff: 0s
-        querier:
-          frontend_worker:
-            frontend_address: localhost:%d
-        storage:
-          trace:
-            backend: local
-            local:
-              path: %s/blocks
-        """
-                .formatted(
-                        FIRST_PORT + index,
-                        FIRST_PORT + 100 + index,
-                        OTLP_PORT,
-                        kafka,
-                        "cost-" + ProcessHandle.current().pid(),
-                        partitions,
-                        directory.toAbsolutePath(),
-                        FIRST_PORT + 100 + TARGETS.indexOf("query-frontend"),
-                        directory.toAbsolutePath());
-    }
-
-    /** The status and, from the second line on, the body; or the reason why the request failed. */
-    String get(String target, String path) throws InterruptedException {
+    private static boolean isReady(ServerApi api) throws InterruptedException {
         try {
-            HttpResponse<String> response =
-                    http.send(
-                            HttpRequest.newBuilder(address(target).resolve(path)).build(),
-                            HttpResponse.BodyHandlers.ofString());
-            return response.statusCode() + "\n" + response.body();
+            return api.saysReady();
         } catch (IOException notYet) {
-            return notYet.toString();
+            return false;
         }
+    }
+
+    private void startBroker() throws IOException {
+        Path formatted =
+                Files.createDirectories(directory.resolve("kafka/data")).resolve("meta.properties");
+        Files.writeString(
+                formatted,
+                "version=1\ncluster.id=local\nnode.id=1\ndirectory.id=AAAAAAAAAAAAAAAAAAAB1Q\n");
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        launch(
+                BROKER,
+                List.of(
+                        java,
+                        "-Xmx384m",
+                        "-XX:+UseSerialGC",
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        kafkaJars + "/*",
+                        "kafka.Kafka",
+                        configure(BROKER, "broker.properties").toString()));
+    }
+
+    /** Fills in a resource, and writes it into the folder of a process. */
+    private Path configure(String name, String resource) throws IOException {
+        Path folder = Files.createDirectories(directory.resolve(name)).toAbsolutePath();
+        int own = port + TARGETS.indexOf(name);
+        Map<String, Object> values =
+                Map.ofEntries(
+                        Map.entry("folder", folder),
+                        Map.entry("blocks", folder.resolveSibling("blocks")),
+                        Map.entry("http", own),
+                        Map.entry("grpc", own + GRPC),
+                        Map.entry("gossip", own + GOSSIP),
+                        Map.entry("seed", address("live-store").getPort() + GOSSIP),
+                        Map.entry("frontend", port + GRPC),
+                        Map.entry("scheduler", address("backend-scheduler").getPort() + GRPC),
+                        Map.entry("kafka", port + KAFKA),
+                        Map.entry("controller", port + KAFKA + 1),
+                        Map.entry("otlpHttp", otlpPort),
+                        Map.entry("otlpGrpc", otlpPort - 1),
+                        Map.entry("partitions", partitions),
+                        Map.entry("backend", s3.isEmpty() ? "local" : "s3"),
+                        Map.entry("s3", s3));
+        try (InputStream template = LocalCluster.class.getResourceAsStream(resource)) {
+            String text = new String(template.readAllBytes(), StandardCharsets.UTF_8);
+            for (Map.Entry<String, Object> value : values.entrySet()) {
+                text = text.replace("<" + value.getKey() + ">", value.getValue().toString());
+            }
+            return Files.writeString(folder.resolve(resource), text);
+        }
+    }
+
+    private synchronized void launch(String name, List<String> command) throws IOException {
+        if (closed) {
+            throw new IOException("stopped");
+        }
+        processes.put(
+                name,
+                new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectOutput(log(name).toFile())
+                        .start());
+    }
+
+    private static boolean isOpen(int port) {
+        try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            return true;
+        } catch (IOException refused) {
+            return false;
+        }
+    }
+
+    /** Fails if a process has ended. */
+    void checkRunning() throws IOException {
+        for (Map.Entry<String, Process> each : processes().entrySet()) {
+            if (!each.getValue().isAlive()) {
+                throw new IOException(each.getKey() + " has ended, see " + log(each.getKey()));
+            }
+        }
+    }
+
+    private void pause(String awaited, Instant deadline) throws IOException, InterruptedException {
+        checkRunning();
+        if (Instant.now().isAfter(deadline)) {
+            throw new IOException("gave up waiting for " + awaited + ", see " + log(awaited));
+        }
+        Thread.sleep(1_000);
+    }
+
+    Path log(String name) {
+        return directory.resolve(name + ".log");
     }
 
     /** The distributor's OTLP/HTTP address. */
     URI otlp() {
-        return URI.create("http://localhost:" + OTLP_PORT);
+        return URI.create("http://127.0.0.1:" + otlpPort);
     }
 
     /** A component's HTTP address. */
     URI address(String target) {
-        return URI.create("http://localhost:" + (FIRST_PORT + TARGETS.indexOf(target)));
+        return URI.create("http://127.0.0.1:" + (port + TARGETS.indexOf(target)));
     }
 
-    /** By target. */
-    Map<String, Process> processes() {
-        return Collections.unmodifiableMap(processes);
+    /** A new client of a component. */
+    ServerApi api(String target) {
+        return new ServerApi(address(target), otlp());
+    }
+
+    /** The broker, then the components by target. */
+    synchronized Map<String, Process> processes() {
+        return new LinkedHashMap<>(processes);
     }
 
     @Override
-    public void close() {
-        processes.values().forEach(Process::destroy);
-        for (Process process : processes.values()) {
-            process.onExit().completeOnTimeout(process, 30, TimeUnit.SECONDS).join();
+    public synchronized void close() {
+        closed = true;
+        // The components need the broker to stop cleanly.
+        processes.values().stream().skip(1).forEach(Process::destroy);
+        for (Process process : processes.reversed().values()) {
+            if (process.equals(processes.get(BROKER))) {
+                process.destroy();
+            }
+            process.onExit().completeOnTimeout(process, 15, TimeUnit.SECONDS).join();
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
             process.destroyForcibly();
         }
+        processes.clear();
     }
 }

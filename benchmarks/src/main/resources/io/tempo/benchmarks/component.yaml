@@ -1,0 +1,58 @@
+# A component of LocalCluster, which fills in the names in angle brackets.
+# Only Tempo needs memberlist, usage_report, and most of the rings and folders.
+usage_report: {reporting_enabled: false}
+stream_over_http_enabled: true
+server:
+  http_listen_address: 127.0.0.1
+  http_listen_port: <http>
+  grpc_listen_address: 127.0.0.1
+  grpc_listen_port: <grpc>
+memberlist:
+  bind_addr: [127.0.0.1]
+  bind_port: <gossip>
+  advertise_addr: 127.0.0.1
+  advertise_port: <gossip>
+  join_members: ["127.0.0.1:<seed>"]
+  abort_if_cluster_join_fails: false
+distributor:
+  ring: {instance_addr: 127.0.0.1}
+  receivers:
+    otlp:
+      protocols:
+        grpc: {endpoint: "127.0.0.1:<otlpGrpc>"}
+        http: {endpoint: "127.0.0.1:<otlpHttp>"}
+ingest:
+  kafka:
+    address: 127.0.0.1:<kafka>
+    topic: tempo
+    auto_create_topic_default_partitions: <partitions>
+live_store:
+  ring: {instance_id: live-store-0, instance_addr: 127.0.0.1}
+  wal: {path: "<folder>/live"}
+  shutdown_marker_dir: "<folder>/markers"
+block_builder:
+  instance_id: block-builder-0
+  partitions_per_instance: <partitions>
+  consume_cycle_duration: 30s
+  wal: {path: "<folder>/builder"}
+metrics_generator:
+  ring: {instance_addr: 127.0.0.1}
+  storage: {path: "<folder>/generator"}
+querier:
+  frontend_worker: {frontend_address: "127.0.0.1:<frontend>"}
+backend_scheduler:
+  local_work_path: "<folder>"
+backend_worker:
+  backend_scheduler_addr: 127.0.0.1:<scheduler>
+  ring: {instance_addr: 127.0.0.1}
+storage:
+  trace:
+    backend: <backend>
+    blocklist_poll: 30s
+    wal: {path: "<folder>/wal"}
+    local: {path: "<blocks>"}
+    s3: {endpoint: "<s3>", bucket: tempo, region: local, access_key: tempo, secret_key: tempo, insecure: true, forcepathstyle: true}
+overrides:
+  defaults:
+    ingestion: {rate_limit_bytes: 1000000000, burst_size_bytes: 1000000000, max_traces_per_user: 0}
+    metrics_generator: {processors: [service-graphs, span-metrics]}
