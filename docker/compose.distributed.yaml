@@ -60,7 +60,6 @@ services:
   metrics-generator-0:
     <<: *component
     hostname: metrics-generator-0
-    mem_limit: 256m
     command: ["-target=metrics-generator", "-config.file=/etc/tempo/tempo.yaml", "-config.expand-env"]
 
   query-frontend:
@@ -146,6 +145,7 @@ services:
     command: ["--config.file=/etc/prometheus/prometheus.yml", "--enable-feature=exemplar-storage"]
     volumes:
       - ./prometheus.yaml:/etc/prometheus/prometheus.yml:ro
+      - ../monitoring/alerts.yaml:/etc/prometheus/alerts.yaml:ro
     ports: ["9090:9090"]
 
   grafana:
@@ -157,6 +157,8 @@ services:
       GF_AUTH_ANONYMOUS_ORG_ROLE: Admin
     volumes:
       - ./grafana/distributed.yaml:/etc/grafana/provisioning/datasources/tempo.yaml:ro
+      - ./grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/tempo.yaml:ro
+      - ../monitoring/dashboard.json:/etc/grafana/dashboards/tempo.json:ro
     ports: ["3000:3000"]
 
 volumes:

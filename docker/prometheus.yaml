@@ -1,6 +1,7 @@
 # What Prometheus scrapes in compose.distributed.yaml.
 global:
   scrape_interval: 15s
+rule_files: [alerts.yaml]
 scrape_configs:
   - job_name: tempo
     static_configs:

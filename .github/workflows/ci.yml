@@ -24,6 +24,7 @@ jobs:
           fetch-depth: 0 # the linter compares with the first release
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: 25, cache: maven}
+      - uses: azure/setup-helm@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
 

@@ -17,5 +17,7 @@ jobs:
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: 25, cache: maven}
       - run: ./mvnw -B -q -DskipTests -P-train -pl tempo-app -am package
+      # The action scans folders, not files.
+      - run: install -D tempo-app/target/tempo.jar target/scan/tempo.jar
       - uses: anchore/scan-action@v7
-        with: {path: tempo-app/target/tempo.jar, severity-cutoff: high, output-format: table}
+        with: {path: target/scan, severity-cutoff: high, output-format: table}

@@ -1,0 +1,6 @@
+# Loads monitoring/dashboard.json in compose.distributed.yaml.
+apiVersion: 1
+providers:
+  - name: tempo
+    type: file
+    options: {path: /etc/grafana/dashboards}

@@ -1,0 +1,41 @@
+{{- if .Values.monitoring.podMonitor }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ $.Release.Name }}
+  labels: {{- include "tempo.labels" $ | nindent 4 }}
+    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+spec:
+  selector:
+    matchLabels: {{- include "tempo.labels" $ | nindent 6 }}
+  podMetricsEndpoints:
+    - port: http
+    - port: http
+      path: /generator/metrics
+      honorLabels: true    # keeps job and instance of the services
+      relabelings:
+        - {action: keep, sourceLabels: [__meta_kubernetes_pod_label_workload], regex: all|metrics-generator}
+        - {action: replace, targetLabel: job, replacement: {{ .Release.Name }}-traces}
+{{- end }}
+{{- if .Values.monitoring.alerts }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ $.Release.Name }}
+  labels: {{- include "tempo.labels" $ | nindent 4 }}
+    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+spec: {{- .Files.Get "monitoring/alerts.yaml" | nindent 2 }}
+{{- end }}
+{{- if .Values.monitoring.dashboard }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $.Release.Name }}-dashboard
+  labels: {{- include "tempo.labels" $ | nindent 4 }}
+    grafana_dashboard: "1"
+data:
+  tempo.json: {{ .Files.Get "monitoring/dashboard.json" | toJson }}
+{{- end }}

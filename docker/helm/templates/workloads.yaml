@@ -1,0 +1,162 @@
+{{- /* One process can become the first of identical instances, so both have the same name and volume. */}}
+{{- $workloads := .Values.components }}
+{{- if eq .Values.mode "single" }}
+  {{- $workloads = dict "all" (merge (dict "replicas" 1) .Values.single) }}
+{{- else if eq .Values.mode "peers" }}
+  {{- $workloads = dict "all" .Values.peers }}
+{{- end }}
+{{- $targets := list }}
+{{- range $name, $own := $workloads }}
+{{- $pod := mergeOverwrite (deepCopy $.Values.defaults) $own }}
+{{- $target := regexReplaceAll "-zone-.*" $name "" }}
+{{- $targets = append $targets $target }}
+{{- $ofTarget := include "tempo.selector" (list $ $target) | fromYaml }}
+{{- $labels := merge (dict "workload" $name) $ofTarget }}
+{{- /* Members of Kafka's consumer groups need stable names. */}}
+{{- $stateful := has $target (list "all" "live-store" "block-builder" "metrics-generator") }}
+{{- $persistent := and (eq $target "all") $.Values.persistence.enabled }}
+---
+apiVersion: apps/v1
+kind: {{ ternary "StatefulSet" "Deployment" $stateful }}
+metadata:
+  name: {{ $.Release.Name }}-{{ $name }}
+  labels: {{- include "tempo.labels" $ | nindent 4 }}
+spec:
+  replicas: {{ $pod.replicas }}
+  selector:
+    matchLabels: {{ toJson $labels }}
+  {{- if $stateful }}
+  serviceName: {{ $.Release.Name }}-{{ $target }}
+  podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate:
+      partition: {{ ternary $pod.replicas 0 $pod.hold }}
+  {{- else }}
+  paused: {{ $pod.hold }}
+  strategy:
+    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
+  {{- end }}
+  template:
+    metadata:
+      labels: {{ toJson $labels }}
+      annotations: {{ merge (dict "checksum/config" (include "tempo.config" $ | sha256sum)) $pod.podAnnotations | toJson }}
+    spec:
+      serviceAccountName: {{ $.Release.Name }}
+      imagePullSecrets: {{ toJson $.Values.image.pullSecrets }}
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 100
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      nodeSelector: {{ toJson $pod.nodeSelector }}
+      tolerations: {{ toJson $pod.tolerations }}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: {{ . }}
+                labelSelector:
+                  matchLabels: {{ toJson $ofTarget }}
+                  {{- if eq $target "live-store" }}
+                  matchExpressions: [{key: workload, operator: NotIn, values: [{{ $name }}]}]
+                  {{- end }}
+            {{- end }}
+      containers:
+        - name: tempo
+          image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}"
+          args:
+            - -target={{ $target }}
+            - -config.file=/etc/tempo/tempo.yaml
+            - -config.expand-env
+            {{- if eq $target "live-store" }}
+            - -live-store.instance-availability-zone={{ trimPrefix "live-store-" $name }}
+            {{- end }}
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            {{- range $pod.env }}
+            - {{ toJson . }}
+            {{- end }}
+          envFrom: {{ toJson $.Values.envFrom }}
+          ports:
+            - {name: http, containerPort: 3200}
+            - {name: grpc, containerPort: 9095}
+            {{- if has $target (list "all" "distributor") }}
+            - {name: otlp-grpc, containerPort: 4317}
+            - {name: otlp-http, containerPort: 4318}
+            {{- end }}
+          {{- $scheme := dig "server" "http_tls_config" "cert_file" "" $.Values.config | empty | ternary "HTTP" "HTTPS" }}
+          readinessProbe:
+            httpGet: {path: /ready, port: http, scheme: {{ $scheme }}}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          # Not /ready: a restart does not bring Kafka or the bucket back.
+          startupProbe:
+            httpGet: {path: /status/version, port: http, scheme: {{ $scheme }}}
+            periodSeconds: 2
+            failureThreshold: 300
+          livenessProbe:
+            httpGet: {path: /status/version, port: http, scheme: {{ $scheme }}}
+            timeoutSeconds: 10
+            failureThreshold: 6
+          resources:
+            requests: {cpu: {{ quote $pod.cpu }}, memory: {{ $pod.memory }}}
+            limits: {memory: {{ $pod.memory }}}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: config, mountPath: /etc/tempo, readOnly: true}
+            - {name: data, mountPath: /var/tempo}
+            {{- range $i, $secret := $.Values.secretFiles }}
+            - {name: secret-{{ $i }}, mountPath: /etc/secrets/{{ $secret }}, readOnly: true}
+            {{- end }}
+      volumes:
+        - {name: config, configMap: {name: {{ $.Release.Name }}}}
+        {{- range $i, $secret := $.Values.secretFiles }}
+        - {name: secret-{{ $i }}, secret: {secretName: {{ $secret }}}}
+        {{- end }}
+  {{- if not $persistent }}
+        - {name: data, emptyDir: {}}
+  {{- else }}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ $.Values.persistence.size }}}}
+        {{- with $.Values.persistence.storageClass }}
+        storageClassName: {{ . }}
+        {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- range uniq $targets }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $.Release.Name }}-{{ . }}
+  labels: {{- include "tempo.labels" $ | nindent 4 }}
+spec:
+  clusterIP: None
+  # A query-frontend is ready only once a querier has found it.
+  publishNotReadyAddresses: true
+  selector: {{- include "tempo.selector" (list $ .) | nindent 4 }}
+  ports: [{name: grpc, port: 9095}]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $.Release.Name }}-{{ . }}
+  labels: {{- include "tempo.labels" $ | nindent 4 }}
+spec:
+  # For live-stores: one of both zones together.
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- include "tempo.selector" (list $ .) | nindent 6 }}
+{{- end }}

@@ -1,0 +1,220 @@
+package io.tempo.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import io.tempo.core.json.Json;
+import io.tempo.core.testing.Checkout;
+import io.tempo.core.testing.ChildJvm;
+import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.FixedPorts;
+import io.tempo.core.testing.PrometheusServer;
+import io.tempo.core.testing.S3TestServer;
+import io.tempo.core.testing.SharedBroker;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * Renders {@code docker/helm}, and runs a process for each pod with the rendered arguments and
+ * configuration. Ports of the loopback address stand for the pods' addresses, folders for volumes.
+ */
+@ResourceLock(SharedBroker.LOCK)
+class HelmChartTest {
+
+    @TempDir private Path folder;
+
+    /** By kind and name: {@code Service/t}. */
+    private final Map<String, JsonNode> objects = new LinkedHashMap<>();
+
+    private final List<Pod> pods = new ArrayList<>();
+    private final Map<Pod, ChildJvm> processes = new LinkedHashMap<>();
+
+    private record Pod(String name, JsonNode template, int http, int grpc, int otlp) {}
+
+    @BeforeAll
+    static void needsHelm() {
+        Assumptions.assumeTrue(PrometheusServer.isInstalled("helm"), "needs .ci/install-helm");
+    }
+
+    @AfterEach
+    void stop() {
+        processes.values().forEach(ChildJvm::kill);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"single, 1", "peers, 2", "components, 9"})
+    void aSpanGetsFromOneServiceToTheOther(String mode, int podCount) throws Exception {
+        render(mode.equals("single") ? "" : valuesWithServers(mode));
+        assertThat(pods).hasSize(podCount);
+        for (Pod pod : pods) {
+            processes.put(pod, start(pod));
+        }
+        processes.forEach(HelmChartTest::awaitProbes);
+        try (TempoClient client =
+                new TempoClient(behind("t").getFirst().http, behind("t-otlp").getLast().otlp)) {
+            byte[] span =
+                    """
+                    {"resourceSpans": [{"scopeSpans": [{"spans": [{"traceId": "%1$032x", "spanId": "%1$016x",
+                      "startTimeUnixNano": "%1$d000000000", "endTimeUnixNano": "%1$d000000001"}]}]}]}
+                    """
+                            .formatted(Instant.now().getEpochSecond() - 120)
+                            .getBytes(StandardCharsets.UTF_8);
+            Eventually.until(
+                    "it is accepted",
+                    () -> client.post("/v1/traces", "application/json", span).statusCode() == 200);
+            Eventually.passes("it is found", () -> assertThat(client.count("{}")).isPositive());
+            assertThat(client.get("/ui/").statusCode()).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void optionalObjectsAreRendered() throws Exception {
+        render(
+                "{ingress: {host: a.example}, secretFiles: [tokens], monitoring: {podMonitor: true,"
+                        + " alerts: true, dashboard: true}}");
+        assertThat(objects).containsKeys("PodMonitor/t", "PodDisruptionBudget/t-all");
+        assertThat(behind(objects.get("Ingress/t").findValue("service").get("name").asText()))
+                .isEqualTo(pods);
+        assertThat(objects.get("PrometheusRule/t").findValuesAsText("alert"))
+                .contains("TempoRecordsLost");
+        assertThat(objects.get("ConfigMap/t-dashboard").at("/data/tempo.json").asText())
+                .contains("tempo-overview");
+        assertThat(pods.getFirst().template.findValuesAsText("secretName"))
+                .containsExactly("tokens");
+    }
+
+    @Test
+    void aModeSaysWhatItLacks() {
+        assertThatThrownBy(() -> render("mode: peers")).hasMessageContaining("needs a bucket");
+        assertThatThrownBy(() -> render("mode: all"))
+                .hasMessageContaining("expected single, peers");
+        assertThatThrownBy(
+                        () ->
+                                render(
+                                        "{mode: components, config: {storage: {trace: {backend:"
+                                                + " s3}}}}"))
+                .hasMessageContaining("needs config.ingest.kafka.address");
+    }
+
+    private static String valuesWithServers(String mode) throws IOException {
+        S3TestServer s3 = S3TestServer.shared();
+        return """
+        mode: %s
+        peers: {replicas: 2}
+        components: {distributor: {replicas: 1}, query-frontend: {replicas: 1}, querier: {replicas: 1}}
+        config:
+          ingest: {kafka: {address: '%s', topic: helm, consumer_group: helm}}
+          overrides: {defaults: {ingestion: {rate_limit_bytes: 100000000}}}
+          storage:
+            trace:
+              backend: s3
+              s3: {bucket: %s, endpoint: '127.0.0.1:%d', insecure: true, access_key: '${KEY}', secret_key: '${SECRET}'}
+        """
+                .formatted(mode, SharedBroker.get().address(), s3.newBucket(), s3.port());
+    }
+
+    private void render(String values) throws IOException, InterruptedException {
+        Path chart = Checkout.find("docker/helm/Chart.yaml").orElseThrow().getParent();
+        Path file = Files.writeString(folder.resolve("values.yaml"), values);
+        Path errors = folder.resolve("errors");
+        Process helm =
+                new ProcessBuilder("helm", "template", "t", chart.toString(), "--values=" + file)
+                        .redirectError(errors.toFile())
+                        .start();
+        var yaml = new org.snakeyaml.engine.v2.api.Load(LoadSettings.builder().build());
+        for (Object document : yaml.loadAllFromInputStream(helm.getInputStream())) {
+            JsonNode object = Json.MAPPER.valueToTree(document);
+            String name = object.at("/metadata/name").asText();
+            objects.put(object.path("kind").asText() + "/" + name, object);
+            for (int i = 0; i < object.at("/spec/replicas").asInt(); i++) {
+                pods.add(
+                        new Pod(
+                                name + "-" + i,
+                                object.at("/spec/template"),
+                                FixedPorts.next(),
+                                FixedPorts.next(),
+                                FixedPorts.next()));
+            }
+        }
+        if (helm.waitFor() != 0) {
+            throw new IOException(Files.readString(errors));
+        }
+    }
+
+    private List<Pod> behind(String service) {
+        JsonNode selector = objects.get("Service/" + service).at("/spec/selector");
+        return pods.stream()
+                .filter(
+                        pod ->
+                                pod.template
+                                        .at("/metadata/labels")
+                                        .properties()
+                                        .containsAll(selector.properties()))
+                .toList();
+    }
+
+    private ChildJvm start(Pod pod) throws IOException {
+        Path own = Files.createDirectory(folder.resolve(pod.name));
+        String config =
+                Pattern.compile("([\\w-]+):9095")
+                        .matcher(objects.get("ConfigMap/t").at("/data/tempo.yaml").asText())
+                        .replaceAll(
+                                service -> "127.0.0.1:" + behind(service.group(1)).getFirst().grpc)
+                        .replace("port: 3200\n", "port: " + pod.http + "\n")
+                        .replace("port: 9095\n", "port: " + pod.grpc + "\n")
+                        .replace("0.0.0.0:4317", "127.0.0.1:0")
+                        .replace("0.0.0.0:4318", "127.0.0.1:" + pod.otlp)
+                        .replace("/var/tempo", own.toString());
+        Files.writeString(own.resolve("tempo.yaml"), config);
+        List<String> arguments = new ArrayList<>();
+        pod.template
+                .findValue("args")
+                .forEach(arg -> arguments.add(arg.asText().replace("/etc/tempo", own.toString())));
+        arguments.add("-server.http-listen-address=127.0.0.1");
+        arguments.add("-server.grpc-listen-address=127.0.0.1");
+        arguments.add("-live-store.wal.path=" + own.resolve("live"));
+        arguments.add("-live-store.shutdown_marker_dir=" + own.resolve("markers"));
+        return MainProcess.command(arguments.toArray(String[]::new))
+                .environment(
+                        Map.of(
+                                "POD_NAME",
+                                pod.name,
+                                "KEY",
+                                S3TestServer.ACCESS_KEY,
+                                "SECRET",
+                                S3TestServer.SECRET_KEY))
+                .start(own.resolve("log"));
+    }
+
+    private static void awaitProbes(Pod pod, ChildJvm process) {
+        try (TempoClient client = new TempoClient(pod.http, 0)) {
+            for (JsonNode probe : pod.template.findValues("httpGet")) {
+                String path = probe.get("path").asText();
+                process.passes(
+                        pod.name + " answers " + path,
+                        () -> assertThat(client.get(path).statusCode()).isEqualTo(200));
+            }
+        }
+    }
+}
