@@ -4,7 +4,9 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
 
+import java.util.BitSet;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -146,28 +148,25 @@ public interface TraceTable {
     /** Counts per service of one stored trace. */
     ServiceStats serviceStats(int trace);
 
-    /**
-     * How many traces, each {@linkplain #traceAlone read alone}, cost about as much as the same
-     * columns of the whole table. 0 where that never pays: in memory, and in object storage, where
-     * each page would be a request. May fall to 0 when single traces prove costly.
-     */
-    default int tracesWorthReadingAlone() {
+    /** The pages of a typical column that hold these traces, about; 0 in memory. Reads nothing. */
+    default int pageCount() {
         return 0;
     }
 
     /**
-     * A table of one of the traces, which reads only the pages that hold it. Its bytes count as
-     * this table's, and its {@link #attributeKeys} may include those of other traces.
+     * The traces that may have a wanted value in one of some columns, by a look at the bytes of
+     * dictionaries and pages. May name a trace wrongly, but never misses one.
      *
-     * @throws UnsupportedOperationException if this table has no pages
+     * @param columns text fields and attributes
+     * @return empty if these are many, or if a test of the values costs no more
      */
-    default TraceTable traceAlone(int trace) {
-        throw new UnsupportedOperationException("a table in memory has no pages");
+    default Optional<BitSet> tracesWith(List<TableColumn> columns, ValueProbe probe) {
+        return Optional.empty();
     }
 
     /**
      * Some of the traces, from one to before another, in place of this table; otherwise as {@link
-     * #traceAlone}.
+     * #select}.
      */
     default TraceTable part(int fromTrace, int toTrace) {
         throw new UnsupportedOperationException("a table in memory has no pages");

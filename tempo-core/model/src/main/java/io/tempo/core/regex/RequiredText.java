@@ -1,5 +1,7 @@
 package io.tempo.core.regex;
 
+import io.tempo.core.model.LittleEndian;
+
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -16,6 +18,11 @@ public sealed interface RequiredText {
     /** The text that a valid pattern requires; nothing where its syntax is not a common one. */
     static RequiredText of(String pattern) {
         return new RequiredTextScanner(pattern).pattern();
+    }
+
+    /** A text of ASCII characters, in either case. */
+    static RequiredText ignoringCase(String text) {
+        return new Literal(text, true);
     }
 
     /** All of some conditions; true if there are none. */
@@ -49,17 +56,21 @@ public sealed interface RequiredText {
     /** A piece of text. Case is ignored by setting the bit that tells it in ASCII. */
     final class Literal implements RequiredText {
 
-        /** The last bytes of the Kelvin sign and of the long s, which match k and s. */
-        private static final byte KELVIN = (byte) 0xAA;
+        /** The Kelvin sign and the long s match k and s. */
+        private static final RequiredText OTHER_CASES =
+                new Any(List.of(new Literal("\u212A", false), new Literal("ſ", false)));
 
-        private static final byte LONG_S = (byte) 0xBF;
+        private static final long LOW_BITS = 0x0101_0101_0101_0101L;
+        private static final long HIGH_BITS = LOW_BITS << 7;
 
         private final byte[] bytes;
         private final int caseBit;
+        private final boolean hasOtherCases;
 
         Literal(String text, boolean ignoresCase) {
             this.bytes = text.getBytes(StandardCharsets.UTF_8);
             this.caseBit = ignoresCase ? 0x20 : 0;
+            this.hasOtherCases = ignoresCase && text.chars().anyMatch(c -> "kKsS".indexOf(c) >= 0);
             for (int i = 0; i < bytes.length; i++) {
                 bytes[i] |= (byte) caseBit;
             }
@@ -67,22 +78,34 @@ public sealed interface RequiredText {
 
         @Override
         public boolean mayMatch(byte[] text, int from, int to) {
-            int first = bytes[0];
-            for (int at = from; at <= to - bytes.length; at++) {
-                if ((text[at] | caseBit) == first && isAt(text, at)) {
+            int last = bytes.length - 1;
+            long cases = LOW_BITS * caseBit;
+            long firsts = LOW_BITS * (bytes[0] & 0xFF);
+            long lasts = LOW_BITS * (bytes[last] & 0xFF);
+            int at = from;
+            // Eight places at a time: a byte is zero where the first and the last byte match.
+            for (; at < to - last - Long.BYTES; at += Long.BYTES) {
+                long differs =
+                        ((LittleEndian.getLong(text, at) | cases) ^ firsts)
+                                | ((LittleEndian.getLong(text, at + last) | cases) ^ lasts);
+                for (long zeros = (differs - LOW_BITS) & ~differs & HIGH_BITS;
+                        zeros != 0;
+                        zeros &= zeros - 1) {
+                    if (isAt(text, at + Long.numberOfTrailingZeros(zeros) / Byte.SIZE)) {
+                        return true;
+                    }
+                }
+            }
+            for (; at < to - last; at++) {
+                if (isAt(text, at)) {
                     return true;
                 }
             }
-            for (int at = from; caseBit != 0 && at < to; at++) {
-                if (text[at] == KELVIN || text[at] == LONG_S) {
-                    return true;
-                }
-            }
-            return false;
+            return hasOtherCases && OTHER_CASES.mayMatch(text, from, to);
         }
 
         private boolean isAt(byte[] text, int at) {
-            int i = 1;
+            int i = 0;
             while (i < bytes.length && (text[at + i] | caseBit) == bytes[i]) {
                 i++;
             }

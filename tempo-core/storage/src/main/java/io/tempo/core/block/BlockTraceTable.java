@@ -9,6 +9,7 @@ import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.ValueProbe;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -43,7 +45,6 @@ final class BlockTraceTable implements TraceTable {
     private final RowRange rows;
     private final BlockSchema schema;
     private final StoredTrees trees;
-    private final SingleRows singleRows;
 
     private final long[][] numbers = new long[NumberField.values().length][];
     private final StringColumn[] strings = new StringColumn[StringField.values().length];
@@ -68,7 +69,6 @@ final class BlockTraceTable implements TraceTable {
         this.rows = rows;
         this.schema = rows.schema;
         this.trees = new StoredTrees(this, rows);
-        this.singleRows = new SingleRows(rows);
     }
 
     @Override
@@ -358,13 +358,13 @@ final class BlockTraceTable implements TraceTable {
     }
 
     @Override
-    public int tracesWorthReadingAlone() {
-        return read(singleRows::worthReading);
+    public int pageCount() {
+        return rows.pageCount();
     }
 
     @Override
-    public TraceTable traceAlone(int trace) {
-        return new BlockTraceTable(singleRows.row(trace));
+    public Optional<BitSet> tracesWith(List<TableColumn> columns, ValueProbe probe) {
+        return read(() -> new ProbedLeaves(rows, probe).search(columns, this::attributes));
     }
 
     @Override

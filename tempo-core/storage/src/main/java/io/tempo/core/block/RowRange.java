@@ -75,17 +75,17 @@ public final class RowRange {
         return Math.min(spanned, PAGE_SPANS * rows() / Math.max(1, entries(schema.spanStart)));
     }
 
+    /** Likewise, their number in a typical column. */
+    int pageCount() {
+        return (int) (pageShare() * entries(schema.spanStart) / PAGE_SPANS);
+    }
+
     /** Whether these are all rows of the row group. */
     boolean isWhole() {
         return whole;
     }
 
-    /** One of these rows, through the same view of the file. */
-    RowRange row(int row) {
-        return part(row, row + 1);
-    }
-
-    /** Likewise, those from one to before another. */
+    /** The rows from one to before another, through the same view of the file. */
     RowRange part(int from, int to) {
         return new RowRange(schema, file, name, rowGroup, selected.slice(from, to));
     }
@@ -459,7 +459,7 @@ public final class RowRange {
         return new IOException(describe(leaf) + " " + what);
     }
 
-    private IOException failed(int leaf, IOException cause) {
+    IOException failed(int leaf, IOException cause) {
         // The file says itself where it is damaged.
         String place = cause instanceof ParquetException ? name : describe(leaf);
         return new IOException(place + ": " + cause.getMessage(), cause);

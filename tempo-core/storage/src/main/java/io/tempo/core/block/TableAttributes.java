@@ -216,6 +216,21 @@ final class TableAttributes {
         addGenericLeaves(true, ahead);
     }
 
+    /** Adds the leaves that may have values of a key. */
+    void addValues(String key, ProbedLeaves probed) throws IOException {
+        leavesOf(key).forEach(probed::add);
+        if (mayBeGeneric(key)) {
+            probed.addGeneric(leaves);
+        }
+    }
+
+    /** Adds the leaves with the values of all attributes. */
+    void addAll(ProbedLeaves probed) {
+        probed.add(serviceNameLeaf);
+        own.forEach(leaf -> probed.add(leaf.leaf()));
+        probed.addGeneric(leaves);
+    }
+
     private void addGenericLeaves(boolean withTexts, ReadAhead ahead) {
         ahead.add(leaves.key(), leaves.valueInt(), leaves.valueDouble(), leaves.valueBool());
         if (rows.bounds(leaves.isArray()).map(flags -> flags.max() > 0).orElse(true)) {

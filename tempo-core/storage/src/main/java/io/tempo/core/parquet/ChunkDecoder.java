@@ -342,12 +342,17 @@ final class ChunkDecoder {
         ByteSource decompressed() throws MalformedException;
     }
 
-    /** Finds the parts of a page. */
-    static Body body(ChunkMeta chunk, Page page) throws MalformedException {
-        return new ChunkDecoder(chunk, Dictionary.NONE, 0, 0, false, false).body(page);
+    /** A decoder for {@link #body(Page)} alone; a page's bytes are valid until the next one. */
+    static ChunkDecoder ofBodies(ChunkMeta chunk) {
+        return new ChunkDecoder(chunk, Dictionary.NONE, 0, 0, false, false);
     }
 
-    private Body body(Page page) throws MalformedException {
+    /** Finds the parts of a page. */
+    static Body body(ChunkMeta chunk, Page page) throws MalformedException {
+        return ofBodies(chunk).body(page);
+    }
+
+    Body body(Page page) throws MalformedException {
         if (page.type() == PageType.DATA_PAGE_V2) {
             int levels = page.repetitionBytes() + page.definitionBytes();
             int afterRepetition = page.body() + page.repetitionBytes();

@@ -150,7 +150,7 @@ public final class ParquetFile {
     }
 
     /** Whether a chunk has a dictionary of its distinct values. */
-    boolean hasDictionary(int rowGroup, int leaf) {
+    public boolean hasDictionary(int rowGroup, int leaf) {
         ChunkMeta chunk = chunk(rowGroup, leaf);
         return chunk.dataStart() > chunk.start();
     }
@@ -194,18 +194,6 @@ public final class ParquetFile {
     /** Bytes that a chunk takes in the file. */
     public long storedBytes(int rowGroup, int leaf) {
         return chunk(rowGroup, leaf).length();
-    }
-
-    /**
-     * How many pages of a chunk {@link #readRows} can read singly at little cost: none without an
-     * offset index, and none where each read is a request.
-     */
-    public int seekablePages(int rowGroup, int leaf) throws IOException {
-        if (reader().readsSideBySide()) {
-            return 0;
-        }
-        PageOffsets offsets = indexes.offsets(chunk(rowGroup, leaf), fetcher);
-        return offsets == null ? 0 : offsets.pages();
     }
 
     /** Length of the footer in bytes, without the eight bytes after it. */
@@ -466,6 +454,16 @@ public final class ParquetFile {
         return new Pages(dictionary, pages);
     }
 
+    /** The data pages of a chunk, none of which is decoded. */
+    List<Page> indexedPages(ChunkMeta chunk, PageOffsets offsets) throws IOException {
+        Fetcher.Slice slice = fetcher.fetch(chunk, chunk.start(), chunk.length());
+        List<Page> pages = new ArrayList<>();
+        for (int page = 0; page < offsets.pages(); page++) {
+            pages.add(indexedPage(chunk, offsets, page, slice));
+        }
+        return pages;
+    }
+
     /** The offset index of a chunk; null if it has none. */
     PageOffsets offsets(ChunkMeta chunk) throws IOException {
         return indexes.offsets(chunk, fetcher);
@@ -473,13 +471,9 @@ public final class ParquetFile {
 
     /** The decompressed size of each data page, from its header. */
     int[] uncompressedPageBytes(ChunkMeta chunk, PageOffsets offsets) throws IOException {
-        Fetcher.Slice slice = fetcher.fetch(chunk, chunk.start(), chunk.length());
+        List<Page> pages = indexedPages(chunk, offsets);
         fetcher.release(chunk);
-        int[] sizes = new int[offsets.pages()];
-        for (int page = 0; page < sizes.length; page++) {
-            sizes[page] = indexedPage(chunk, offsets, page, slice).uncompressed();
-        }
-        return sizes;
+        return pages.stream().mapToInt(Page::uncompressed).toArray();
     }
 
     private static Page indexedPage(

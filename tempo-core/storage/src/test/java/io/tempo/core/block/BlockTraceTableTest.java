@@ -118,7 +118,7 @@ class BlockTraceTableTest {
         BlockReader reader = blockOfTracesWithin(Duration.ofHours(1));
         TraceTable first = reader.table(0);
         int[] traceStart = first.traceSpanStart();
-        long[] ofOneTrace = first.traceAlone(1).numbers(NumberField.SPAN_START);
+        long[] ofOneTrace = first.select(1).numbers(NumberField.SPAN_START);
 
         TraceTable second = reader.table(0);
         long[] starts = second.numbers(NumberField.SPAN_START);
@@ -128,7 +128,7 @@ class BlockTraceTableTest {
         TraceTable third = reader.table(0);
         assertThat(third.numbers(NumberField.SPAN_START)).isEqualTo(starts);
         assertThat(third.bytesRead()).isZero();
-        assertThat(third.traceAlone(1).numbers(NumberField.SPAN_START)).isEqualTo(ofOneTrace);
+        assertThat(third.select(1).numbers(NumberField.SPAN_START)).isEqualTo(ofOneTrace);
     }
 
     @Test

@@ -99,7 +99,7 @@ class VParquet3Test {
                 .isEqualTo(TableContents.of(new SpanTable(reader.readRows(0, 0, 2))));
         assertThat(table.attributeKeys(AttributeScope.LINK)).containsExactly("why");
         for (int trace = 0; trace < 2; trace++) {
-            assertThat(TableContents.of(table.traceAlone(trace)))
+            assertThat(TableContents.of(table.select(trace)))
                     .isEqualTo(TableContents.of(new SpanTable(reader.readRows(0, trace, trace + 1))));
         }
     }

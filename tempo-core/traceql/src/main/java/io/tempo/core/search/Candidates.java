@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 /**
  * Offers the traces of a table that may match to a result, those that rank highest first, and
@@ -34,8 +35,7 @@ final class Candidates {
                     NumberField.TRACE_START,
                     NumberField.TRACE_DURATION,
                     StringField.TRACE_ROOT_SERVICE,
-                    StringField.TRACE_ROOT_NAME,
-                    TableColumn.Derived.SERVICE_STATS);
+                    StringField.TRACE_ROOT_NAME);
 
     private final TraceTable table;
     private final TopTraces result;
@@ -105,14 +105,27 @@ final class Candidates {
         return request.overlaps(starts[trace], durations[trace]);
     }
 
-    /** How many of them rank high enough for the result as it is now. */
-    int contenders() {
+    /**
+     * While a trace is offered: it, and up to so many of the others that rank highest and high
+     * enough for the result as it is now; ascending.
+     */
+    int[] withNext(int trace, int count) {
         long threshold = result.thresholdNanos();
-        int count = 0;
-        for (int i = 0; i < size; i++) {
-            count += isBelow(ranks[traces[i]], threshold) ? 0 : 1;
+        int[] heap = Arrays.copyOf(traces, size);
+        IntStream.Builder next = IntStream.builder().add(trace);
+        for (int i = 0; i < count && size > 0 && !isBelow(ranks[traces[0]], threshold); i++) {
+            next.add(takeFirst());
         }
-        return count;
+        traces = heap;
+        size = heap.length;
+        return next.build().sorted().distinct().toArray();
+    }
+
+    private int takeFirst() {
+        int trace = traces[0];
+        traces[0] = traces[--size];
+        sink(0);
+        return trace;
     }
 
     /**
@@ -131,9 +144,7 @@ final class Candidates {
                 offerRest(matches);
                 return;
             }
-            int trace = traces[0];
-            traces[0] = traces[--size];
-            sink(0);
+            int trace = takeFirst();
             TraceId id = table.traceId(trace);
             if (!mayEnter(trace, id)) {
                 if (isBelow(ranks[trace], result.thresholdNanos())) {

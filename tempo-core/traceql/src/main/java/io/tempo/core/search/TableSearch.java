@@ -13,6 +13,7 @@ import io.tempo.core.traceql.engine.SpanSet;
 import io.tempo.core.traceql.engine.TableEvaluation;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -21,21 +22,26 @@ import java.util.Optional;
  *
  * <p>Blocks are sorted by trace id, so the newest traces are spread over all row groups. Filters
  * run over whole columns; columns that only results need (span ids, times, trees, selected
- * attributes) are read from the pages of single traces, as long as these are few. Once the result
- * is nearly final, so few traces of a table rank high enough that the filters read single traces,
- * too.
+ * attributes) are read from the pages of a batch of the traces that rank highest. Once the result
+ * is nearly final, so few traces of a table rank high enough that the filters read only their
+ * pages, too.
  */
 final class TableSearch {
 
     /** The columns of a filter cost about a quarter of those that a result needs. */
     private static final int FILTER_SHARE = 4;
 
-    /** The share of matches is estimated as if this many traces had matched before the first. */
-    private static final int ASSUMED_MATCHES = 4;
+    /** Each batch is so many times as large as the one before, which had too few matches. */
+    private static final int GROWTH = 8;
+
+    /** Pages are decoded again for each batch, so after these the whole columns are. */
+    private static final int MAX_BATCHES = 3;
+
+    /** Likewise for a batch with more than this part of the traces. */
+    private static final int MAX_BATCH_PART = 4;
 
     private final QueryPlan plan;
     private final Optional<DetailsHint> hint;
-    private final Optional<DetailsReader> detailsOfTable;
     private final TraceTable table;
     private final SearchRequest request;
     private final TopTraces result;
@@ -45,12 +51,9 @@ final class TableSearch {
     /** Of the whole table; null until it is needed. */
     private TableEvaluation evaluation;
 
-    private boolean readsWholeColumns;
-    private boolean hasReadResultsAhead;
-    private int contenders;
-    private int tracesAlone;
-    private int matchesAlone;
-    private long spansAlone;
+    private Batch batch;
+    private int batches;
+    private long batchSpans;
 
     TableSearch(
             QueryPlan plan,
@@ -60,7 +63,6 @@ final class TableSearch {
             TopTraces result) {
         this.plan = plan;
         this.hint = hint;
-        this.detailsOfTable = hint.map(wanted -> new DetailsReader(table, wanted));
         this.table = table;
         this.request = request;
         this.result = result;
@@ -68,10 +70,9 @@ final class TableSearch {
 
     void run(SearchStats stats) {
         if (findFewByRank() || findByFilters()) {
-            contenders = candidates.contenders();
             candidates.offer(this::match);
         }
-        long spans = evaluation == null ? spansAlone : evaluation.candidates().size();
+        long spans = evaluation == null ? batchSpans : evaluation.candidates().size();
         stats.add(table.traceCount(), spans, table.bytesRead());
     }
 
@@ -80,8 +81,7 @@ final class TableSearch {
             return false;
         }
         candidates = new Candidates(table, result);
-        return candidates.addAllThatMayEnter(
-                request, table.tracesWorthReadingAlone() / FILTER_SHARE);
+        return candidates.addAllThatMayEnter(request, table.pageCount() / FILTER_SHARE);
     }
 
     private boolean findByFilters() {
@@ -111,63 +111,84 @@ final class TableSearch {
     }
 
     private Candidates.Match match(int trace) {
-        readsWholeColumns = readsWholeColumns || !isCheaperAlone();
-        if (readsWholeColumns) {
-            return match(table, evaluation(), detailsOfTable, trace);
+        if (batch == null || batch.indexOf(trace) < 0) {
+            batch = nextBatch(trace);
         }
-        TraceTable alone = table.traceAlone(trace);
-        // Candidates are within the window.
-        Candidates.Match match =
-                match(
-                        alone,
-                        plan.evaluate(alone, 0, 0, request.cancelled()),
-                        hint.map(wanted -> new DetailsReader(alone, wanted)),
-                        0);
-        tracesAlone++;
-        matchesAlone += match == null ? 0 : 1;
-        spansAlone += alone.spanCount();
-        return match;
+        return batch.match(batch.indexOf(trace));
     }
 
-    /** Whether the traces that are probably still to be read cost less than whole columns. */
-    private boolean isCheaperAlone() {
-        int worth = table.tracesWorthReadingAlone();
-        long missing = (long) result.limit() - matchesAlone;
-        long expected =
-                missing * (tracesAlone + ASSUMED_MATCHES) / (matchesAlone + ASSUMED_MATCHES);
-        return tracesAlone < 2 * worth && Math.min(expected, contenders - tracesAlone) <= worth;
+    private Batch nextBatch(int trace) {
+        if (table.pageCount() > 0 && batches < MAX_BATCHES) {
+            int[] traces =
+                    candidates.withNext(
+                            trace, (int) (result.limit() * Math.pow(GROWTH, batches++)));
+            // A batch is filtered again, which for words costs as much as its pages of all
+            // attributes.
+            int most =
+                    plan.readsAllAttributes()
+                            ? table.pageCount() / FILTER_SHARE
+                            : table.traceCount() / MAX_BATCH_PART;
+            if (traces.length <= most) {
+                TraceTable some = table.select(traces);
+                some.readAhead(plan.filterColumns(some, 0, 0));
+                batchSpans += some.spanCount();
+                // Candidates are within the window.
+                return new Batch(some, traces, plan.evaluate(some, 0, 0, request.cancelled()));
+            }
+        }
+        return new Batch(table, null, evaluation());
     }
 
-    private Candidates.Match match(
-            TraceTable source,
-            TableEvaluation evaluated,
-            Optional<DetailsReader> reader,
-            int trace) {
-        List<SpanSet> found = evaluated.spanSets(trace);
-        if (found.isEmpty()) {
-            return null;
-        }
-        readResultsAhead();
-        List<SpanSetMatch> sets = spanSets(source, request, evaluated, found);
-        TraceDetails details = reader.map(r -> r.read(trace)).orElse(TraceDetails.NONE);
-        return new Candidates.Match(sets, source.serviceStats(trace), details);
-    }
+    /** Some traces of the table, or all, from which results are made. */
+    private final class Batch {
+        private final TraceTable source;
 
-    /** At the first match, fetches in one round what results show of spans. */
-    private void readResultsAhead() {
-        if (hasReadResultsAhead || !table.isRemote()) {
-            return;
+        /** Ascending; null for all. */
+        private final int[] traces;
+
+        private final TableEvaluation evaluated;
+        private final Optional<DetailsReader> reader;
+        private boolean hasReadAhead;
+
+        Batch(TraceTable source, int[] traces, TableEvaluation evaluated) {
+            this.source = source;
+            this.traces = traces;
+            this.evaluated = evaluated;
+            this.reader = hint.map(wanted -> new DetailsReader(source, wanted));
         }
-        hasReadResultsAhead = true;
-        List<TableColumn> columns =
-                new ArrayList<>(
-                        List.of(
-                                NumberField.SPAN_ID,
-                                NumberField.SPAN_START,
-                                NumberField.SPAN_DURATION));
-        columns.addAll(plan.selectedColumns());
-        hint.ifPresent(_ -> columns.addAll(DetailsReader.COLUMNS));
-        table.readAhead(columns);
+
+        int indexOf(int trace) {
+            return traces == null ? trace : Arrays.binarySearch(traces, trace);
+        }
+
+        Candidates.Match match(int index) {
+            List<SpanSet> found = evaluated.spanSets(index);
+            if (found.isEmpty()) {
+                return null;
+            }
+            readAhead();
+            List<SpanSetMatch> sets = spanSets(source, request, evaluated, found);
+            TraceDetails details = reader.map(r -> r.read(index)).orElse(TraceDetails.NONE);
+            return new Candidates.Match(sets, source.serviceStats(index), details);
+        }
+
+        /** At the first match, fetches in one round what results show. */
+        private void readAhead() {
+            if (hasReadAhead || !source.isRemote()) {
+                return;
+            }
+            hasReadAhead = true;
+            List<TableColumn> columns =
+                    new ArrayList<>(
+                            List.of(
+                                    TableColumn.Derived.SERVICE_STATS,
+                                    NumberField.SPAN_ID,
+                                    NumberField.SPAN_START,
+                                    NumberField.SPAN_DURATION));
+            columns.addAll(plan.selectedColumns());
+            hint.ifPresent(_ -> columns.addAll(DetailsReader.COLUMNS));
+            source.readAhead(columns);
+        }
     }
 
     private static List<SpanSetMatch> spanSets(

@@ -1,12 +1,15 @@
 package io.tempo.core.traceql;
 
+import io.tempo.core.columns.ValueProbe;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.regex.RequiredText;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -201,6 +204,23 @@ public final class SearchWords {
         return split(source).stream()
                 .map(word -> new SearchWords(join(List.of(word)), List.of(word)))
                 .toList();
+    }
+
+    /**
+     * What a value with the first word has; empty if that depends on more than ASCII bytes or a
+     * number.
+     */
+    public Optional<ValueProbe> probe() {
+        if (!isAscii || (failure & 1) != 0) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new ValueProbe(
+                        RequiredText.ignoringCase(new String(words[0], StandardCharsets.UTF_8)),
+                        numbers.stream()
+                                .filter(number -> number.bit == 1)
+                                .mapToDouble(NumberWord::value)
+                                .findFirst()));
     }
 
     /** The number of words. */

@@ -114,7 +114,7 @@ public final class SpanRelations {
     }
 
     /** The operands of a chain. Iterates over the left side, where the parser nests long ones. */
-    private static List<FieldExpression> operands(FieldExpression chain, Operator operator) {
+    public static List<FieldExpression> operands(FieldExpression chain, Operator operator) {
         List<FieldExpression> operands = new ArrayList<>();
         FieldExpression rest = chain;
         while (rest instanceof BinaryOperation next && next.operator() == operator) {

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/** Searches in a row group with so many pages that results are read trace by trace. */
+/** Searches in a row group with so many pages that results are read from some of them. */
 class TableSearchTest {
 
     private static final int TRACES = 8_000;
@@ -59,7 +59,7 @@ class TableSearchTest {
         spans = all.columns();
         block = TableSource.written(spans, BlockVersion.VPARQUET5);
         assertThat(block.table(0).spanCount()).isEqualTo(TRACES * SPANS_A_TRACE);
-        assertThat(block.table(0).tracesWorthReadingAlone()).isBetween(8, 50);
+        assertThat(block.table(0).pageCount()).isBetween(8, 50);
     }
 
     private static long traceId(int trace) {

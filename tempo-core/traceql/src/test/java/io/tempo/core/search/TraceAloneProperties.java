@@ -27,8 +27,7 @@ class TraceAloneProperties {
         Map<TraceId, List<String>> all = TableContents.of(table);
         for (int trace = 0; trace < table.traceCount(); trace += step) {
             TraceId id = table.traceId(trace);
-            assertThat(TableContents.of(table.traceAlone(trace)))
-                    .isEqualTo(Map.of(id, all.get(id)));
+            assertThat(TableContents.of(table.select(trace))).isEqualTo(Map.of(id, all.get(id)));
         }
         int[] scattered =
                 IntStream.range(0, table.traceCount()).filter(trace -> trace % 3 != 1).toArray();
