@@ -74,6 +74,7 @@ final class JobRoundTrip {
             (job, control) ->
                     new JobResult(
                             switch (job.task()) {
+                                case Task.OfParts<?> task -> Answer.Ids.NONE;
                                 case Task.OfTables<?> task -> task.begin(control).answer();
                                 case Task.FindTraces task -> new Answer.Places(List.of());
                                 case Task.ReadTrace task ->

@@ -2,6 +2,7 @@ package io.tempo.querier;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
@@ -9,6 +10,7 @@ import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentPartitions.NotOwnedException;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.split.Place;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
@@ -122,7 +124,9 @@ public final class PartitionReader {
                 List<TraceMatch> found = ((Answer.Traces) result.answer()).traces();
                 yield new JobResult(new Answer.Traces(found, views.moment()), result.work());
             }
-            case Task.OfTables<?> tables -> visit(job, tables, views.parts(), control);
+            case Task.OfTables<?> tables -> visit(job, tables, views.parts(), views, control);
+            case Task.OfParts<?> parts ->
+                    new PartsRun(control, new Unreadable()).ofRecent(parts, views.parts());
             case Task.OfTraces<?> traces ->
                     TraceRun.of(traces, control, scheduler, run -> views.parts().forEach(run::visit));
         };
@@ -130,14 +134,18 @@ public final class PartitionReader {
 
     private JobResult search(Job job, SearchTask search, PartitionViews views, RunningJob control) {
         if (search.since() == 0) {
-            return visit(job, search, views.parts(), control);
+            return visit(job, search, views.parts(), views, control);
         }
         RecentView.Arrivals arrivals = views.since(search.since());
-        return visit(job, search.among(arrivals.traces()), arrivals.parts(), control);
+        return visit(job, search.among(arrivals.traces()), arrivals.parts(), views, control);
     }
 
     private JobResult visit(
-            Job job, Task.OfTables<?> task, List<RecentPart> parts, RunningJob control) {
+            Job job,
+            Task.OfTables<?> task,
+            List<RecentPart> parts,
+            PartitionViews views,
+            RunningJob control) {
         List<RecentPart> wanted = new ArrayList<>();
         long bytes = 0;
         for (RecentPart part : parts) {
@@ -152,7 +160,18 @@ public final class PartitionReader {
             throw new SplitJobException(
                     "the partitions have about " + bytes + " bytes to scan", share);
         }
-        return TableRun.of(task, control, scheduler, run -> wanted.forEach(run::visit));
+        Bounds window = new Bounds(task.startNanos(), task.endNanos());
+        boolean joins =
+                job.subset().joinsRecent()
+                        && parts.stream().anyMatch(p -> Place.areNear(Place.of(p).times(), window));
+        return TableRun.of(
+                task,
+                job.subset(),
+                control,
+                scheduler,
+                joins
+                        ? run -> run.visitWhole(wanted, views.parts())
+                        : run -> wanted.forEach(run::visit));
     }
 
     private static long bytes(RecentPart part) {
@@ -173,6 +192,8 @@ public final class PartitionReader {
                 yield clock.millis() - lag.toMillis() < endMillis;
             }
             case Task.OfTraces<?> traces -> lag.compareTo(USUAL_LAG) > 0;
+            // The scan of the same query reports the lag.
+            case Task.OfParts<?> parts -> false;
         };
     }
 

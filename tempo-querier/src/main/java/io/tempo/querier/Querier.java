@@ -3,11 +3,14 @@ package io.tempo.querier;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.recent.RecentPart;
+import io.tempo.core.split.Place;
+import io.tempo.core.split.TraceBatches;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
 
@@ -64,7 +67,19 @@ public final class Querier implements JobRunner {
     private JobResult runHere(Job job, RunningJob running) {
         return switch (job.task()) {
             case Task.OfTables<?> task ->
-                    TableRun.of(task, running, scheduler, run -> visit(run, job.scope()));
+                    TableRun.of(
+                            task,
+                            job.subset(),
+                            running,
+                            scheduler,
+                            run -> visit(run, job.scope(), running));
+            case Task.FindSplit task when job.scope() instanceof Scope.Shares all -> {
+                Unreadable unreadable = new Unreadable();
+                yield new PartsRun(running, unreadable)
+                        .findSplit(task, places(all, running, unreadable));
+            }
+            case Task.OfParts<?> task ->
+                    throw new IllegalArgumentException(task + " cannot be asked of blocks");
             case Task.OfTraces<?> task -> {
                 Scope scope = narrowed(job.scope(), task, running);
                 yield TraceRun.of(task, running, scheduler, run -> visit(run, scope));
@@ -81,8 +96,28 @@ public final class Querier implements JobRunner {
         return new Scope.Places(places.recent(), candidates);
     }
 
-    private void visit(TableRun run, Scope scope) {
+    private List<Place> places(Scope.Shares all, JobControl control, Unreadable unreadable) {
+        return all.shares().stream().map(share -> place(share, control, unreadable)).toList();
+    }
+
+    private Place place(PlaceShare share, JobControl control, Unreadable unreadable) {
+        return switch (share.place()) {
+            case Scope.Live live -> Place.of(live.part());
+            case Scope.LocalBlock local -> Place.of(local.part());
+            case Scope.StoredBlock stored -> Place.of(store, stored.meta());
+            case Scope.Partitions _ -> new RemotePlace(share, partitions, control, unreadable);
+            case Scope.Places _, Scope.Shares _ ->
+                    throw new IllegalArgumentException("expected one place, got several");
+        };
+    }
+
+    private void visit(TableRun run, Scope scope, JobControl control) {
         switch (scope) {
+            case Scope.Shares all ->
+                    run.join(
+                            TraceBatches.shares(
+                                    places(all, control, run.unreadable()),
+                                    all.shares().stream().map(PlaceShare::traces).toList()));
             case Scope.Live live -> run.visit(live.part());
             case Scope.LocalBlock local -> run.visit(local);
             case Scope.StoredBlock stored -> visit(run, stored);
@@ -108,23 +143,20 @@ public final class Querier implements JobRunner {
         try {
             block = store.open(stored.meta());
         } catch (IOException e) {
-            run.unreadable(e);
+            run.unreadable().add(e);
             return;
         }
         // What a meta counts beyond the file's row groups is not there.
         int rowGroups = Math.min(stored.toRowGroup(), block.rowGroupCount());
         for (int g = stored.fromRowGroup(); g < rowGroups; g++) {
             int rowGroup = g;
-            int from = stored.stripes().fromRow(block.rows(g));
-            int to = stored.stripes().toRow(block.rows(g));
-            if (from < to) {
-                run.scan(gate -> block.table(rowGroup, from, to, gate));
-            }
+            run.scan(gate -> run.table(block, rowGroup, stored.stripes(), gate));
         }
     }
 
     private void visit(TraceRun run, Scope scope) {
         switch (scope) {
+            case Scope.Shares _ -> throw new IllegalArgumentException("a lookup has no shares");
             case Scope.Live live -> run.visit(live.part());
             case Scope.LocalBlock local -> run.visit(local.part());
             case Scope.StoredBlock stored -> run.visit(store, stored.meta());

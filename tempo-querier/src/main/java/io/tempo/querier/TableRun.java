@@ -1,25 +1,38 @@
 package io.tempo.querier;
 
+import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.Purpose;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
+import io.tempo.core.split.Place;
+import io.tempo.core.split.TraceBatches;
+import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.SampleRange;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.TableVisitor;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceSubset;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /** The tables of one job, one after the other. For one thread. */
 final class TableRun {
@@ -28,6 +41,9 @@ final class TableRun {
     private static final long LIVE_SPAN_BYTES = 100;
 
     private final long began = System.nanoTime();
+    private final Task.OfTables<?> task;
+    private final TraceSubset subset;
+    private final Optional<LiteralSearch> literal;
     private final TableVisitor<?> visitor;
     private final RunningJob job;
     private final ScanScheduler scheduler;
@@ -38,8 +54,13 @@ final class TableRun {
     /** As {@link JobResult#starts}. */
     private Optional<Bounds> starts = Optional.empty();
 
-    private TableRun(Task.OfTables<?> task, RunningJob job, ScanScheduler scheduler) {
+    private TableRun(
+            Task.OfTables<?> task, TraceSubset subset, RunningJob job, ScanScheduler scheduler) {
+        this.task = task;
+        this.subset = subset;
+        this.literal = LiteralSearch.of(task.partFilters());
         this.visitor = task.begin(job);
+        visitor.skip(subset.without());
         this.job = job;
         this.scheduler = scheduler;
     }
@@ -50,13 +71,17 @@ final class TableRun {
      * @param visits visits them
      */
     static JobResult of(
-            Task.OfTables<?> task, RunningJob job, ScanScheduler scheduler, Consumer<TableRun> visits) {
-        TableRun run = new TableRun(task, job, scheduler);
+            Task.OfTables<?> task,
+            TraceSubset subset,
+            RunningJob job,
+            ScanScheduler scheduler,
+            Consumer<TableRun> visits) {
+        TableRun run = new TableRun(task, subset, job, scheduler);
         visits.accept(run);
         return run.result();
     }
 
-    /** Makes a table whose reads pass a gate. */
+    /** Makes a table whose reads pass a gate; null if it would have no traces. */
     @FunctionalInterface
     interface Opener {
         TraceTable open(ReadGate gate) throws IOException;
@@ -72,7 +97,8 @@ final class TableRun {
             return;
         }
         switch (part) {
-            case LivePart live -> scanOrDivide(_ -> live.table(), LIVE_SPAN_BYTES * live.spanCount(), false);
+            case LivePart live ->
+                    scanOrDivide(_ -> sampled(live.table()), LIVE_SPAN_BYTES * live.spanCount(), false);
             case BlockPart block ->
                     visit(new Scope.LocalBlock(block, 0, block.rowGroupCount()));
         }
@@ -81,7 +107,61 @@ final class TableRun {
     void visit(Scope.LocalBlock local) {
         for (int g = local.fromRowGroup(); g < local.toRowGroup(); g++) {
             int rowGroup = g;
-            scan(gate -> local.part().reader().table(rowGroup, gate));
+            scan(gate -> table(local.part().reader(), rowGroup, Stripes.ALL, gate));
+        }
+    }
+
+    /** The job's traces in some stripes of a row group; as {@link Opener}. */
+    TraceTable table(BlockReader block, int rowGroup, Stripes stripes, ReadGate gate)
+            throws IOException {
+        int from = stripes.fromRow(block.rows(rowGroup));
+        int to = stripes.toRow(block.rows(rowGroup));
+        if (subset.sample().isAll()) {
+            return from == to ? null : block.table(rowGroup, from, to, gate);
+        }
+        gate.beforeRead((long) TraceId.BYTES * block.rows(rowGroup));
+        TraceIds ids = block.traceIds(rowGroup);
+        gate.afterRead();
+        int[] rows = subset.sample().rows(ids, block.meta().totalObjects());
+        return select(
+                block.table(rowGroup, gate),
+                Arrays.stream(rows).filter(row -> row >= from && row < to));
+    }
+
+    private TraceTable sampled(TraceTable live) {
+        SampleRange sample = subset.sample();
+        IntStream all = IntStream.range(0, live.traceCount());
+        return sample.isAll()
+                ? live
+                : select(live, all.filter(trace -> sample.contains(live.traceId(trace))));
+    }
+
+    private static TraceTable select(TraceTable table, IntStream traces) {
+        int[] rows = traces.toArray();
+        return rows.length == 0 ? null : table.select(rows);
+    }
+
+    /** Looks at some of a live-store's parts, and at the traces that are split among all. */
+    void visitWhole(List<RecentPart> wanted, List<RecentPart> all) {
+        List<Place> places = all.stream().map(Place::of).toList();
+        TraceIds split =
+                TraceIds.union(new PartsRun(job, unreadable).split(places, all.size(), Long.MAX_VALUE))
+                        .filter(id -> !subset.without().contains(id));
+        visitor.skip(subset.without().union(split));
+        wanted.forEach(this::visit);
+        visitor.skip(TraceIds.NONE);
+        join(places.stream().map(place -> new TraceBatches.Share(place, split)).toList());
+    }
+
+    /** Looks at split traces, each as a whole. */
+    void join(List<TraceBatches.Share> shares) {
+        try {
+            new TraceBatches(shares, TraceBatches.MAX_BYTES, job::isCancelled)
+                    .forEach(new JoinedScan(task, subset.sample(), visitor, job, stats, unreadable));
+        } catch (IOException e) {
+            unreadable.add(e);
+        } finally {
+            job.end();
         }
     }
 
@@ -116,6 +196,16 @@ final class TableRun {
         try {
             job.begin(openBytes > 0 ? Purpose.SCAN : Purpose.FETCH, openBytes);
             TraceTable table = opener.open(job);
+            if (table == null) {
+                return 0;
+            }
+            Optional<BitSet> few = candidates(table);
+            if (few.isPresent() && few.get().isEmpty()) {
+                stats.add(table.traceCount(), 0, table.bytesRead());
+                count(table);
+                return 0;
+            }
+            table = few.isPresent() ? select(table, few.get().stream()) : table;
             long bytes = table.memoryBytes(visitor.needsAttributes());
             int parts = Math.min(scheduler.parts(bytes, visitor.dependsOnParts()), table.traceCount());
             if (mayDivide && parts > 1) {
@@ -125,15 +215,25 @@ final class TableRun {
                 job.begin(Purpose.SCAN, openBytes + bytes);
             }
             visitor.visit(table, stats);
-            Optional<Bounds> own = starts(table);
-            starts = tables == 0 ? own : starts.flatMap(known -> own.map(known::union));
-            tables++;
+            count(table);
         } catch (IOException | UncheckedIOException e) {
             unreadable.add(e);
         } finally {
             job.end();
         }
         return 0;
+    }
+
+    /** As {@link LiteralSearch#candidates}, unless the table's statistics exclude it. */
+    private Optional<BitSet> candidates(TraceTable table) {
+        return literal.filter(_ -> visitor.mayGainFrom(table))
+                .flatMap(search -> search.candidates(table));
+    }
+
+    private void count(TraceTable table) {
+        Optional<Bounds> own = starts(table);
+        starts = tables == 0 ? own : starts.flatMap(known -> own.map(known::union));
+        tables++;
     }
 
     private static Optional<Bounds> starts(TraceTable table) {
@@ -143,9 +243,9 @@ final class TableRun {
                 .flatMap(traces -> table.bounds(NumberField.SPAN_START).map(traces::union));
     }
 
-    /** Something could not be read. */
-    void unreadable(Exception e) {
-        unreadable.add(e);
+    /** What could not be read. */
+    Unreadable unreadable() {
+        return unreadable;
     }
 
     private JobResult result() {

@@ -2,6 +2,7 @@ package io.tempo.querier;
 
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.querier.job.JobWork;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/** The read errors of one job. For one thread. */
+/** The read errors of one job. Any thread may add to them. */
 final class Unreadable {
 
     private static final Logger log = LoggerFactory.getLogger(Unreadable.class);
@@ -21,7 +22,7 @@ final class Unreadable {
     private final Set<UUID> gone = new LinkedHashSet<>();
 
     /** Records that part of a block could not be read. */
-    void add(Exception e) {
+    synchronized void add(Exception e) {
         log.warn("a block could not be read: {}", e.getMessage());
         problems.add(e.getMessage());
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
@@ -29,6 +30,17 @@ final class Unreadable {
                 BlockStore.blockOf(missing.key()).ifPresent(gone::add);
             }
         }
+    }
+
+    /** Records why the answer is incomplete. */
+    synchronized void add(String problem) {
+        problems.add(problem);
+    }
+
+    /** Records what a job that this one has asked for could not read. */
+    synchronized void add(JobWork other) {
+        problems.addAll(other.unreadable());
+        gone.addAll(other.gone());
     }
 
     /** One message per error. */

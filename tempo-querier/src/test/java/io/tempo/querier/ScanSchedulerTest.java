@@ -21,6 +21,7 @@ import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceSubset;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -184,7 +185,13 @@ final class ScanSchedulerTest {
                     scheduler.run(
                             null,
                             query,
-                            job -> TableRun.of(task, job, scheduler, run -> run.scan(_ -> table)));
+                            job ->
+                                    TableRun.of(
+                                            task,
+                                            TraceSubset.ALL,
+                                            job,
+                                            scheduler,
+                                            run -> run.scan(_ -> table)));
 
             assertThat(result.answer().memoryBytes())
                     .isBetween(MIB, query.account.orElseThrow().peakBytes());

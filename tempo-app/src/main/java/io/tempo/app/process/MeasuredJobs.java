@@ -46,7 +46,7 @@ final class MeasuredJobs implements JobRunner {
 
     private static String route(Task<?> task) {
         return switch (task) {
-            case SearchTask _ -> "querier_api_search";
+            case SearchTask _, Task.OfParts<?> _ -> "querier_api_search";
             case SeriesTask _ -> "querier_api_metrics_query_range";
             case TagNamesTask _ -> "querier_api_v2_search_tags";
             case TagValuesTask _ -> "querier_api_v2_search_tag_tagname_values";

@@ -8,7 +8,7 @@ import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.search.TraceDetails;
 import io.tempo.core.tempopb.TraceCause;
-import io.tempo.querier.frontend.TraceColumns;
+import io.tempo.querier.job.TraceColumns;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;

@@ -13,7 +13,7 @@ import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
 import io.tempo.querier.frontend.TraceAnswer;
-import io.tempo.querier.frontend.TraceColumns;
+import io.tempo.querier.job.TraceColumns;
 
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -7,11 +7,10 @@ import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.TraceSource;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.Explanation;
-import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.QueryContext;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.SampleAnswer;
-import io.tempo.querier.frontend.SearchAnswer;
+import io.tempo.querier.frontend.SampleExtent;
 import io.tempo.querier.frontend.TraceQuery;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SpanFilter;
@@ -28,13 +27,8 @@ record FrontendTraces(QueryFrontend frontend, QueryFrontendConfig config, Caller
     private static final long MAX_EXAMPLE_BYTES = 4 << 20;
 
     @Override
-    public SearchAnswer search(Search search) throws InterruptedException {
-        return frontend.search(context(search), task(search), PartialAnswers.unwanted());
-    }
-
-    @Override
-    public SampleAnswer sample(Search search, double maxDataShare) throws InterruptedException {
-        return frontend.sample(context(search), task(search), maxDataShare);
+    public SampleAnswer sample(Search search, SampleExtent extent) throws InterruptedException {
+        return frontend.sample(context(search), task(search), extent);
     }
 
     @Override

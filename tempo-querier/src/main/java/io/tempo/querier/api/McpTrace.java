@@ -10,7 +10,7 @@ import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.querier.api.mcp.Tool;
 import io.tempo.querier.frontend.Caller;
-import io.tempo.querier.frontend.TraceColumns;
+import io.tempo.querier.job.TraceColumns;
 
 import java.util.List;
 import java.util.Map;

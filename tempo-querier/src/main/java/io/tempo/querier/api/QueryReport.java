@@ -12,7 +12,6 @@ import io.tempo.querier.frontend.index.IndexUse;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.Task;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -255,11 +254,8 @@ final class QueryReport implements Explanation {
                     case Scope.LocalBlock local -> "local block";
                     case Scope.StoredBlock stored -> "stored block";
                     case Scope.Partitions partitions -> "live-store";
-                    case Scope.Places several ->
-                            switch (job.job().task()) {
-                                case Task.OfTables<?> tables -> "stored blocks";
-                                case Task.OfTraces<?> traces -> "parts of split traces";
-                            };
+                    case Scope.Places several when job.job().isScan() -> "stored blocks";
+                    case Scope.Places _, Scope.Shares _ -> "parts of split traces";
                 };
         String key = kind + ' ' + job.place();
         Place known = places.get(key);

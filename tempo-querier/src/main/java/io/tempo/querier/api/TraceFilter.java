@@ -5,7 +5,7 @@ import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanParents;
-import io.tempo.querier.frontend.TraceColumns;
+import io.tempo.querier.job.TraceColumns;
 import io.tempo.querier.job.SpanFilter;
 
 import java.util.BitSet;

@@ -42,21 +42,23 @@ public final class ErrorGroups {
     /** Searches for the errors. */
     public static ErrorGroups find(TraceSource source, Selection selection)
             throws InterruptedException {
-        Sample all = sample(source, selection, ANY_ERROR);
+        Sample all = sample(source, selection, ANY_ERROR, 0);
         long causes = all.traces().stream().filter(t -> t.details().cause().isPresent()).count();
         if (!all.size().sampled() || 2 * causes >= all.traces().size()) {
             return new ErrorGroups(source, selection, List.of(all));
         }
         // Failed requests get a sample of their own, or frequent handled errors would hide them.
-        Sample failed = sample(source, selection, FAILED_REQUEST);
+        Sample failed = sample(source, selection, FAILED_REQUEST, all.dataShare());
         return new ErrorGroups(source, selection, List.of(failed, all.without(failed)));
     }
 
-    private static Sample sample(TraceSource source, Selection selection, String filter)
+    private static Sample sample(
+            TraceSource source, Selection selection, String filter, double minDataShare)
             throws InterruptedException {
         return Sample.ofAllData(
                 source,
-                new Sample.Request(selection.spans(filter), DetailsHint.ERRORS, SAMPLE_SIZE, 1));
+                new Sample.Request(selection.spans(filter), DetailsHint.ERRORS, SAMPLE_SIZE, 1),
+                minDataShare);
     }
 
     private static List<ErrorGroup> group(List<Sample> samples) {

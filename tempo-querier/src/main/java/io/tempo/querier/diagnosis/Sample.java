@@ -10,6 +10,7 @@ import io.tempo.core.search.DetailsHint;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.frontend.SampleAnswer;
 import io.tempo.querier.frontend.SampleAnswer.Drawn;
+import io.tempo.querier.frontend.SampleExtent;
 
 import java.util.List;
 import java.util.Set;
@@ -36,43 +37,40 @@ record Sample(List<Drawn> drawn, double keyLimit, double dataShare, List<String>
      */
     record Request(Selection selection, DetailsHint details, int size, int spans) {
 
-        /** Has some in reserve: a trace in several parts may not match once they are joined. */
+        /** One more trace tells how many there are. */
         private TraceSource.Search search() {
             return new TraceSource.Search(
-                    selection.withHints("order=\"random\", " + details.text()),
-                    size + size / 8,
-                    spans);
+                    selection.withHints("order=\"random\", " + details.text()), size + 1, spans);
         }
     }
 
-    private interface Drawing {
-        SampleAnswer draw(TraceSource.Search search) throws InterruptedException;
-    }
-
-    /** Draws from all data, so that even a short time has its share of the sample. */
-    static Sample ofAllData(TraceSource source, Request request) throws InterruptedException {
-        return take(request, search -> SampleAnswer.of(source.search(search)));
+    /** Draws at least this share of every block, so that even a short time is in the sample. */
+    static Sample ofAllData(TraceSource source, Request request, double minDataShare)
+            throws InterruptedException {
+        return take(source, request, new SampleExtent(minDataShare, 1, true));
     }
 
     /** Draws from as much data as is needed, but at most from this share. */
     static Sample ofSomeData(TraceSource source, Request request, double maxDataShare)
             throws InterruptedException {
-        return take(request, search -> source.sample(search, maxDataShare));
+        return take(source, request, new SampleExtent(0, maxDataShare, false));
     }
 
     /** The sample is smaller than requested if its traces do not fit in memory. */
-    private static Sample take(Request request, Drawing drawing) throws InterruptedException {
+    private static Sample take(TraceSource source, Request request, SampleExtent extent)
+            throws InterruptedException {
         int size = request.size();
         SampleAnswer answer;
         try {
-            answer = drawing.draw(request.search());
+            answer = source.sample(request.search(), extent);
         } catch (AnswerTooLargeException e) {
             if (size <= SMALLEST) {
                 throw e;
             }
             return take(
+                    source,
                     new Request(request.selection(), request.details(), size / 4, request.spans()),
-                    drawing);
+                    extent);
         }
         List<Drawn> drawn = answer.traces();
         return new Sample(

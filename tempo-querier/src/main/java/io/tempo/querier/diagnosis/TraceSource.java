@@ -3,7 +3,7 @@ package io.tempo.querier.diagnosis;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.model.TraceId;
 import io.tempo.querier.frontend.SampleAnswer;
-import io.tempo.querier.frontend.SearchAnswer;
+import io.tempo.querier.frontend.SampleExtent;
 
 /** The traces that one caller may read. Calls block, and fail as those of the frontend do. */
 public interface TraceSource {
@@ -15,11 +15,8 @@ public interface TraceSource {
      */
     record Search(Selection selection, int traces, int spans) {}
 
-    /** Runs a search on all data of its time range. */
-    SearchAnswer search(Search search) throws InterruptedException;
-
-    /** Runs a search in random order on as much data as it needs, but at most this share. */
-    SampleAnswer sample(Search search, double maxDataShare) throws InterruptedException;
+    /** Runs a search in random order on as much data as it needs. */
+    SampleAnswer sample(Search search, SampleExtent extent) throws InterruptedException;
 
     /** A trace in the time range of a selection; of a large one, its oldest spans. */
     TracesData trace(TraceId id, Selection range) throws InterruptedException;

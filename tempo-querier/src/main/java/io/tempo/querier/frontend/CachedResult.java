@@ -39,9 +39,9 @@ final class CachedResult {
      *
      * @param floorNanos the highest {@link io.tempo.querier.job.JobControl#floorNanos} of its job
      */
-    CachedResult(Task.OfTables<?> task, JobResult result, long floorNanos) {
-        this.startNanos = task.startNanos();
-        this.endNanos = task.endNanos();
+    CachedResult(Task<?> task, JobResult result, long floorNanos) {
+        this.startNanos = task instanceof Task.OfTables<?> scan ? scan.startNanos() : 0;
+        this.endNanos = task instanceof Task.OfTables<?> scan ? scan.endNanos() : 0;
         this.starts = result.starts();
         this.floorNanos = floorNanos;
         JobWork done = result.work();
@@ -54,9 +54,10 @@ final class CachedResult {
                         : new Shared(result.answer());
     }
 
-    /** Whether a task has the same window, or both windows hold all of the job's data. */
-    boolean holdsFor(Task.OfTables<?> task) {
-        if (task.startNanos() == startNanos && task.endNanos() == endNanos) {
+    /** Whether a task has no window or the same one, or both windows hold all of the job's data. */
+    boolean holdsFor(Task<?> asked) {
+        if (!(asked instanceof Task.OfTables<?> task)
+                || (task.startNanos() == startNanos && task.endNanos() == endNanos)) {
             return true;
         }
         // A metrics query leaves out the first nanosecond of its window.

@@ -5,6 +5,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /**
  * Makes the answer of one kind of query out of the results of its jobs. {@link #needs} and {@link
@@ -36,5 +37,20 @@ interface Merger {
     /** How many of the jobs may begin before results show that more are needed. */
     default RampUp rampUp(List<PlannedJob> jobs) {
         return RampUp.none();
+    }
+
+    /** Passes results, in order, to a consumer that reserves what it keeps. */
+    static Merger of(BiConsumer<PlannedJob, JobResult> results) {
+        return new Merger() {
+            @Override
+            public void merge(PlannedJob job, JobResult result) {
+                results.accept(job, result);
+            }
+
+            @Override
+            public long memoryBytes() {
+                return 0;
+            }
+        };
     }
 }

@@ -13,8 +13,10 @@ import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.BlockSelector;
 import io.tempo.querier.frontend.index.IndexReads;
+import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.Task;
 
 import java.util.ArrayList;
@@ -24,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -44,6 +47,7 @@ final class QuerySession implements AutoCloseable {
     private final JobQueue.Admission admission;
     private final QueryAccount account;
     private final Reservation answerMemory;
+    private final Reservation planMemory;
     private final IndexReads indexReads;
     private final List<Sources> sources = new ArrayList<>();
     private final TreeSet<String> missing = new TreeSet<>();
@@ -73,6 +77,7 @@ final class QuerySession implements AutoCloseable {
         this.admission = services.queue.admit(query.tenantName());
         this.account = services.memory.open(query.tenantName());
         this.answerMemory = account.reserve(Purpose.ANSWER);
+        this.planMemory = account.reserve(Purpose.ANSWER);
         this.maxBytes = services.memory.maxAnswerBytes();
         this.indexReads = new IndexReads(account, maxBytes / 2, query::check);
     }
@@ -188,6 +193,21 @@ final class QuerySession implements AutoCloseable {
                 .toList();
     }
 
+    /** Jobs on recent data, for traces of which spans have arrived since a moment. */
+    List<PlannedJob> arrivals(SearchTask task) {
+        List<PlannedJob> jobs = new ArrayList<>();
+        for (Sources each : sources) {
+            Sources.Arrivals arrivals = each.since(task.since());
+            jobs.addAll(
+                    JobPlanner.plan(
+                            List.of(arrivals.places()),
+                            task.among(arrivals.traces()),
+                            config().search().targetBytesPerJob(),
+                            services.queue.scanSlots()));
+        }
+        return jobs;
+    }
+
     /** The same jobs by the true times of their data, newest first. */
     List<PlannedJob> newestFirst(Task.OfTables<?> task, BlockSelection selection, long targetBytes) {
         return jobs(task, selection, targetBytes).stream()
@@ -217,6 +237,14 @@ final class QuerySession implements AutoCloseable {
                             again, merger, _ -> Optional.empty(), concurrency, attempts, this::isIncomplete),
                     cached,
                     progressed);
+        }
+    }
+
+    /** Runs jobs that prepare or complete a search; {@code results} reserves what it keeps. */
+    void runInOrder(List<PlannedJob> jobs, BiConsumer<PlannedJob, JobResult> results)
+            throws InterruptedException {
+        if (!jobs.isEmpty()) {
+            run(jobs, Merger.of(results), config().search().concurrentJobs(), _ -> {});
         }
     }
 
@@ -298,6 +326,13 @@ final class QuerySession implements AutoCloseable {
         held = bytes;
     }
 
+    /** Says how much memory the lists of traces in the query's jobs take. */
+    void holdPlan(long bytes) {
+        if (!planMemory.trySet(bytes)) {
+            throw MemoryRefusedException.overloaded("there is no memory for the ids of split traces");
+        }
+    }
+
     /** What was done so far. */
     QueryWork work() {
         QueryRun.Progress all = running == null ? ended : plus(ended, running.progress());
@@ -336,6 +371,7 @@ final class QuerySession implements AutoCloseable {
         } finally {
             closeSources();
             releaseAnswer();
+            planMemory.close();
             indexReads.close();
             account.close();
             admission.close();

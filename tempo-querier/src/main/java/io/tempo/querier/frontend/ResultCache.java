@@ -4,6 +4,8 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.stats.ConcurrentStatsCounter;
 import com.github.benmanes.caffeine.cache.stats.StatsCounter;
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.block.BlockMeta;
@@ -12,8 +14,10 @@ import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.CacheMetrics;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceSubset;
 
 import java.util.List;
 import java.util.Optional;
@@ -55,13 +59,22 @@ public final class ResultCache {
     private record Data(List<UUID> blocks, int fromRowGroup, int toRowGroup) {
 
         static Data of(Scope scope) {
+            if (scope instanceof Scope.Shares all) {
+                return new Data(
+                        ids(
+                                all.shares().stream()
+                                        .flatMap(share -> share.stored().stream())
+                                        .toList()),
+                        0,
+                        0);
+            }
             return scope instanceof Scope.StoredBlock(BlockMeta meta, int from, int to, _)
                     ? new Data(List.of(meta.blockId()), from, to)
                     : new Data(ids(((Scope.Places) scope).blocks()), 0, 0);
         }
 
-        Key key(TenantId tenant, Task.OfTables<?> task) {
-            return new Key(tenant, task.key(), blocks.getFirst(), fromRowGroup);
+        Key key(Job job) {
+            return new Key(job.tenant(), questionOf(job), blocks.getFirst(), fromRowGroup);
         }
     }
 
@@ -103,11 +116,12 @@ public final class ResultCache {
 
     /** The result of a job, if it is known. */
     Optional<CachedResult> get(Job job) {
-        if (!(job.task() instanceof Task.OfTables<?> task) || !isCached(task, job)) {
+        Task<?> task = job.task();
+        if (!isCached(job)) {
             return Optional.empty();
         }
         Data data = Data.of(job.scope());
-        Entry entry = entries.asMap().get(data.key(job.tenant(), task));
+        Entry entry = entries.asMap().get(data.key(job));
         if (entry == null || !entry.data.equals(data) || !entry.result.holdsFor(task)) {
             stats.recordMisses(1);
             return Optional.empty();
@@ -132,13 +146,12 @@ public final class ResultCache {
 
     /** Keeps a result if it is complete; the arguments are as for {@link CachedResult}. */
     void put(Job job, JobResult result, long floorNanos) {
-        if (!(job.task() instanceof Task.OfTables<?> task)
-                || !isCached(task, job)
-                || !result.work().unreadable().isEmpty()) {
+        Task<?> task = job.task();
+        if (!isCached(job) || !result.work().unreadable().isEmpty()) {
             return;
         }
         Data data = Data.of(job.scope());
-        Key key = data.key(job.tenant(), task);
+        Key key = data.key(job);
         CachedResult cached = new CachedResult(task, result, floorNanos);
         long bytes =
                 ENTRY_BYTES
@@ -156,9 +169,26 @@ public final class ResultCache {
         }
     }
 
-    private boolean isCached(Task.OfTables<?> task, Job job) {
+    /** A result holds only for the traces that its job had; a digest stands for their ids. */
+    private static Object questionOf(Job job) {
+        Object question = job.task() instanceof Task.OfTables<?> task ? task.key() : job.task();
+        if (job.subset().equals(TraceSubset.ALL) && !(job.scope() instanceof Scope.Shares)) {
+            return question;
+        }
+        Hasher traces = Hashing.sha256().newHasher().putBytes(job.subset().without().toBytes());
+        if (job.scope() instanceof Scope.Shares all) {
+            for (PlaceShare share : all.shares()) {
+                traces.putInt(share.traces().size()).putBytes(share.traces().toBytes());
+            }
+        }
+        return List.of(question, job.subset().sample(), traces.hash());
+    }
+
+    private boolean isCached(Job job) {
         return maxBytes > 0
-                && task.usesIndex()
+                && (job.task() instanceof Task.OfTables<?> task
+                        ? task.usesIndex()
+                        : job.task() instanceof Task.FindSplit)
                 && job.scope().isStored()
                 && blocks.isCurrent(job.tenant());
     }

@@ -18,12 +18,14 @@ public record SampleAnswer(List<Drawn> traces, double dataShare, List<String> un
     /** A trace and its key from 0 to 1. */
     public record Drawn(TraceMatch trace, double key) {}
 
-    /** The sample that a search in {@link TraceOrder#RANDOM} order has drawn from all data. */
-    public static SampleAnswer of(SearchAnswer answer) {
-        List<Drawn> drawn =
-                answer.traces().stream()
+    /** The sample of traces in {@link TraceOrder#RANDOM} order. */
+    public static SampleAnswer of(
+            List<TraceMatch> traces, double dataShare, List<String> unreadable) {
+        return new SampleAnswer(
+                traces.stream()
                         .map(trace -> new Drawn(trace, TraceOrder.shareUpTo(trace.traceId())))
-                        .toList();
-        return new SampleAnswer(drawn, 1, answer.work().unreadable());
+                        .toList(),
+                dataShare,
+                unreadable);
     }
 }

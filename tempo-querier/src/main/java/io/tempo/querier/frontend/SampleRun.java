@@ -1,111 +1,120 @@
 package io.tempo.querier.frontend;
 
-import io.tempo.core.model.TraceId;
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.search.TopTraces;
-import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SampleRange;
+import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
- * Runs a search in {@link TraceOrder#RANDOM} order on only as much data as it needs. Blocks are
- * sorted by trace id, so a row group is a random sample of its block. Row groups are drawn in
- * rounds of growing size until enough traces match. Recent data that is not in blocks is always
- * read, and its traces are thinned to the same probability.
+ * Runs a search in {@link TraceOrder#RANDOM} order on only as much data as it needs: on a {@link
+ * SampleRange} of the traces, which is widened until enough of them match.
  */
 final class SampleRun {
+    /** Less data than this is read at once. */
+    private static final long SMALL_BYTES = 32 << 20;
 
-    /** The first round reads about so much, and at least so many row groups. */
-    private static final long FIRST_BYTES = 32 << 20;
+    /** A round aims at this many times the traces that are needed. */
+    private static final double MARGIN = 1.2;
 
-    private static final int FIRST_ROW_GROUPS = 8;
-    private static final int GROWTH = 4;
+    private static final int MAX_GROWTH = 64;
 
-    /** Multiples of the golden ratio spread the row groups of a block evenly. */
-    private static final long GOLDEN_RATIO = 0x9e3779b97f4a7c15L;
+    /** Fewer traces of a block cost as much, since whole pages are read. */
+    private static final double MIN_TRACES_OF_BLOCK = 32;
 
     private final QuerySession session;
     private final SearchTask task;
-    private final TopTraces recent;
-    private final TopTraces stored;
+    private final SampleExtent extent;
 
-    SampleRun(QuerySession session, SearchTask task) {
+    SampleRun(QuerySession session, SearchTask task, SampleExtent extent) {
         this.session = session;
         this.task = task;
-        this.recent = new TopTraces(task.order(), task.candidates(), () -> 0, Long.MAX_VALUE);
-        this.stored = new TopTraces(task.order(), task.candidates(), () -> 0, Long.MAX_VALUE);
+        this.extent = extent;
+    }
+
+    SampleAnswer draw() throws InterruptedException {
+        SplitTraces split = new SplitTraces(session, task);
+        List<PlannedJob> joins = split.findAll();
+        List<PlannedJob> scans =
+                session.newestFirst(task, session.select(task), 1).stream()
+                        .flatMap(split::without)
+                        .toList();
+        List<PlannedJob> jobs = Stream.concat(scans.stream(), joins.stream()).toList();
+        int wanted = task.limits().traces();
+        TopTraces top = new TopTraces(task.order(), wanted, () -> 0, Long.MAX_VALUE);
+        double share = 0;
+        double next = Math.max(extent.minShare(), firstShare(scans));
+        while (share < extent.maxShare() && top.size() < wanted) {
+            SampleRange range =
+                    new SampleRange(share, Math.min(extent.maxShare(), next > 0.5 ? 1 : next));
+            session.run(
+                    jobs.stream().flatMap(job -> within(job, range).stream()).toList(),
+                    new SearchMerger(task, top, session.sources()),
+                    session.config().search().concurrentJobs(),
+                    _ -> {});
+            share = range.to();
+            next = share * Math.min(MAX_GROWTH, MARGIN * wanted / top.size());
+        }
+        return SampleAnswer.of(top.results(), share, session.work().unreadable());
+    }
+
+    /** The share that is enough if all traces match. */
+    private double firstShare(List<PlannedJob> scans) {
+        long bytes = 0;
+        double traces = 0;
+        for (PlannedJob scan : scans) {
+            bytes += scan.bytes();
+            traces +=
+                    blockOf(scan)
+                            .map(
+                                    block ->
+                                            (double) block.totalObjects()
+                                                    * scan.bytes()
+                                                    / Math.max(1, block.size()))
+                            .orElse(0.0);
+        }
+        return bytes <= SMALL_BYTES ? 1 : MARGIN * task.limits().traces() / traces;
+    }
+
+    private static Optional<BlockMeta> blockOf(PlannedJob job) {
+        return switch (job.job().scope()) {
+            case Scope.StoredBlock stored -> Optional.of(stored.meta());
+            case Scope.LocalBlock local -> Optional.of(local.part().meta());
+            default -> Optional.empty();
+        };
+    }
+
+    private Optional<PlannedJob> within(PlannedJob job, SampleRange range) {
+        SampleRange own =
+                blockOf(job)
+                        .filter(_ -> !extent.isOfAllBlocks())
+                        .map(
+                                block ->
+                                        new SampleRange(
+                                                shareOf(block, range.from()),
+                                                shareOf(block, range.to())))
+                        .orElse(range);
+        return own.from() == own.to()
+                ? Optional.empty()
+                : Optional.of(job.with(job.job().subset().within(own)));
     }
 
     /**
-     * Draws the sample.
-     *
-     * @param jobs one for each row group
-     * @param maxShare of the stored data
+     * What a block gives to a share of all data: on average that share, and the same in every
+     * query.
      */
-    SampleAnswer draw(List<PlannedJob> jobs, double maxShare, WholeTraces whole)
-            throws InterruptedException {
-        List<PlannedJob> rowGroups = jobs.stream().filter(job -> job.bytes() > 0).toList();
-        run(jobs.stream().filter(job -> job.bytes() == 0).toList(), recent);
-        double bytes = rowGroups.stream().mapToLong(PlannedJob::bytes).sum();
-        double next = Math.max(FIRST_BYTES / bytes, (double) FIRST_ROW_GROUPS / rowGroups.size());
-        double share = 0;
-        while (share < maxShare && stored.size() < task.candidates()) {
-            double from = share;
-            double to = Math.min(maxShare, next);
-            run(
-                    rowGroups.stream().filter(job -> lot(job) >= from && lot(job) < to).toList(),
-                    stored);
-            share = to;
-            next *= GROWTH;
-        }
-        return answer(share, whole);
-    }
-
-    private SampleAnswer answer(double share, WholeTraces whole) throws InterruptedException {
-        Map<TraceId, SampleAnswer.Drawn> drawn = new HashMap<>();
-        for (TraceMatch trace : recent.results()) {
-            double key = TraceOrder.shareUpTo(trace.traceId()) / share;
-            drawn.put(trace.traceId(), new SampleAnswer.Drawn(trace, key));
-        }
-        for (TraceMatch trace : stored.results()) {
-            double key = TraceOrder.shareUpTo(trace.traceId());
-            drawn.put(trace.traceId(), new SampleAnswer.Drawn(trace, key));
-        }
-        Comparator<SampleAnswer.Drawn> byKey = Comparator.comparingDouble(SampleAnswer.Drawn::key);
-        List<TraceMatch> first =
-                drawn.values().stream()
-                        .filter(one -> one.key() <= 1)
-                        .sorted(byKey)
-                        .limit(task.candidates())
-                        .map(SampleAnswer.Drawn::trace)
-                        .toList();
-        List<SampleAnswer.Drawn> joined =
-                whole.of(first).stream()
-                        .map(
-                                trace ->
-                                        new SampleAnswer.Drawn(
-                                                trace, drawn.get(trace.traceId()).key()))
-                        .sorted(byKey)
-                        .toList();
-        return new SampleAnswer(joined, share, session.work().unreadable());
-    }
-
-    /** A number from 0 to 1 that is the same for a row group in every query. */
-    private static double lot(PlannedJob job) {
-        long ofBlock = job.place().hashCode();
-        return (((ofBlock + job.rowGroup()) * GOLDEN_RATIO) >>> 11) * 0x1p-53;
-    }
-
-    private void run(List<PlannedJob> jobs, TopTraces top) throws InterruptedException {
-        session.run(
-                jobs,
-                new SearchMerger(task, top, session.sources()),
-                session.config().search().concurrentJobs(),
-                _ -> session.hold(recent.memoryBytes() + stored.memoryBytes()));
+    private static double shareOf(BlockMeta block, double share) {
+        double least = Math.min(1, MIN_TRACES_OF_BLOCK / block.totalObjects());
+        UUID id = block.blockId();
+        double lot =
+                SampleRange.hashedLot(id.getMostSignificantBits(), id.getLeastSignificantBits());
+        return lot * least < share ? Math.max(least, share) : 0;
     }
 }

@@ -1,14 +1,18 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Keeps the traces that come first in the order of a search. */
 final class SearchMerger implements Merger {
@@ -19,6 +23,7 @@ final class SearchMerger implements Merger {
     private final SearchTask task;
     private final TopTraces top;
     private final SeenMoment seen;
+    private final Set<TraceId> ofLiveStores = new HashSet<>();
 
     SearchMerger(SearchTask task, TopTraces top, List<Sources> sources) {
         this.task = task;
@@ -31,6 +36,9 @@ final class SearchMerger implements Merger {
         Answer.Traces found = task.answerOf(result);
         found.traces().forEach(top::add);
         seen.add(job.job().scope(), found);
+        if (job.job().scope() instanceof Scope.Partitions) {
+            found.traces().forEach(trace -> ofLiveStores.add(trace.traceId()));
+        }
     }
 
     @Override
@@ -56,6 +64,9 @@ final class SearchMerger implements Merger {
     /** The jobs on the newest data often have enough traces. */
     @Override
     public RampUp rampUp(List<PlannedJob> jobs) {
+        if (jobs.stream().anyMatch(job -> !job.job().subset().sample().isAll())) {
+            return RampUp.none();
+        }
         int ofAnyTime =
                 (int) jobs.stream().takeWhile(job -> job.endNanos() == Long.MAX_VALUE).count();
         // Blocks that earlier pages have covered find nothing, and say nothing of the others.
@@ -68,11 +79,16 @@ final class SearchMerger implements Merger {
                 ofAnyTime + NEWEST_JOBS,
                 RampUp.PATIENCE,
                 job -> job.job().scope().isStored() && job.startNanos() <= until,
-                () -> (double) top.size() / task.candidates());
+                () -> (double) top.size() / task.limits().traces());
     }
 
     /** The moment up to which the search has seen all spans that arrived. */
     long moment() {
         return seen.orElse(task.since());
+    }
+
+    /** Whether a job on partitions has found a trace. */
+    boolean isOfLiveStore(TraceId trace) {
+        return ofLiveStores.contains(trace);
     }
 }

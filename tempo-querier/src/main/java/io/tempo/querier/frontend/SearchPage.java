@@ -15,11 +15,11 @@ import java.util.Set;
 /**
  * Where a page of a search's results begins.
  *
- * <p>A trace belongs to the page that has its first matching part; {@link EarlierPages} recognizes
- * its other parts. While the blocks stay the same, a position is therefore enough. A merge joins
- * parts, which gives the trace an earlier start and a longer duration, and nothing in the merged
- * block says where it stood before. The page therefore also lists traces that a merge could move
- * across the position.
+ * <p>A trace whose parts are too far apart to be judged together belongs to the page that has its
+ * first matching part; {@link WholeTraces} recognizes the others. While the blocks stay the same, a
+ * position is therefore enough. A merge joins parts, which gives the trace an earlier start and a
+ * longer duration, and nothing in the merged block says where it stood before. The page therefore
+ * also lists traces that a merge could move across the position.
  *
  * @param after the pages before had all traces with a matching part up to here
  * @param shown traces of the pages before that may be found again

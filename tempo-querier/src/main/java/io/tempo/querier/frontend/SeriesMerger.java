@@ -9,7 +9,10 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SeriesTask;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Adds up the series of a metrics query, in order, since sums of floats depend on it. */
 final class SeriesMerger implements Merger {
@@ -33,11 +36,25 @@ final class SeriesMerger implements Merger {
     /** Asks the rollups, and scans what they cannot answer. */
     MetricsAnswer answer(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
         BlockSelection selection = session.selector().open(session.blocks(), task);
+        Optional<SplitTraces> split =
+                task.needsWholeTraces()
+                        ? Optional.of(new SplitTraces(session, task))
+                        : Optional.empty();
+        List<PlannedJob> jobs = new ArrayList<>();
+        if (split.isPresent()) {
+            jobs.addAll(split.get().findAll());
+            selection.exclude(task.condition());
+            selection.withSplitTraces(split.get().blocks());
+        }
         RollupAnswers.add(task.plan(), selection, all);
         selection.exclude(task.condition());
         var config = session.config().metrics();
+        for (PlannedJob scan : session.newestFirst(task, selection, config.targetBytesPerJob())) {
+            split.map(traces -> traces.without(scan)).orElse(Stream.of(scan)).forEach(jobs::add);
+        }
+        jobs.sort(PlannedJob.NEWEST_FIRST);
         session.run(
-                session.newestFirst(task, selection, config.targetBytesPerJob()),
+                jobs,
                 this,
                 config.concurrentJobs(),
                 run -> partial.changed(() -> finish(firstIntervalAfter(run.completeFromNanos()))));

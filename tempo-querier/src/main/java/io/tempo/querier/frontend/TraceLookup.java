@@ -13,8 +13,6 @@ import io.tempo.core.recent.RecentPart;
 import io.tempo.core.storage.blocks.CompactedBlock;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.Task;
@@ -281,7 +279,7 @@ public final class TraceLookup {
      * @param hold told how large it is by now; may refuse
      * @return whether the trace has spans that were not wanted
      */
-    boolean read(
+    private boolean read(
             QuerySession session,
             TraceQuery query,
             SpanFilter filter,
@@ -341,18 +339,7 @@ public final class TraceLookup {
         int concurrent = config.traceById().concurrentShards();
         session.run(
                 about.stream().map(each -> shard.apply(each).job(task.apply(each))).toList(),
-                new Merger() {
-                    @Override
-                    public void merge(PlannedJob done, JobResult result) {
-                        found.accept(TraceShard.of(done), first.answerOf(result));
-                    }
-
-                    /** Callers reserve it, since the pages of a trace share one reservation. */
-                    @Override
-                    public long memoryBytes() {
-                        return 0;
-                    }
-                },
+                Merger.of((done, result) -> found.accept(TraceShard.of(done), first.answerOf(result))),
                 concurrent == 0 ? Integer.MAX_VALUE : concurrent,
                 run -> {});
     }

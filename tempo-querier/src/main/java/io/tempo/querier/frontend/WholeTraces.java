@@ -1,30 +1,28 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.otlp.TraceCombiner;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
-import io.tempo.core.traceql.engine.SearchStats;
-import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.JobControl;
+import io.tempo.core.search.TracePosition;
+import io.tempo.core.split.Place;
+import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.SearchTask;
-import io.tempo.querier.job.SpanFilter;
-import io.tempo.querier.job.TableVisitor;
 
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
 
 /**
- * Puts those traces of a search's answer together that lie in more than one place, and asks them
- * again: what is said of a trace holds for the whole trace, and does not depend on which of its
- * parts was looked at first.
+ * Looks up the few traces that a search has found in all places, and judges those again that have
+ * several parts, so that what is said of a trace holds for the whole trace.
  */
 final class WholeTraces {
 
@@ -32,7 +30,7 @@ final class WholeTraces {
      * Parts of a trace are looked for in blocks that end or begin no further than this from what is
      * known of it.
      */
-    private static final long REACH_NANOS = TimeUnit.HOURS.toNanos(1);
+    private static final long REACH_NANOS = Place.REACH.toNanos();
 
     /** Traces that are looked for at a time. */
     private static final int BATCH = 64;
@@ -40,53 +38,70 @@ final class WholeTraces {
     /** And if they are close in time, so that few more blocks are asked for each. */
     private static final int CLOSE_BATCH = 1024;
 
-    /** Bytes of memory for one of an encoded trace while it is decoded and made into columns. */
-    private static final long MEMORY_FACTOR = 8;
-
     private final QuerySession session;
     private final TraceLookup lookup;
     private final SearchTask task;
-    private final Optional<EarlierPages> earlier;
+    private final Optional<TracePosition> earlier;
 
-    /** With {@code earlier}, the traces that these pages had are left out. */
+    /** Also finds the parts, however far away, that pages up to {@code earlier} may have had. */
     WholeTraces(
             QuerySession session,
             TraceLookup lookup,
             SearchTask task,
-            Optional<EarlierPages> earlier) {
+            Optional<TracePosition> earlier) {
         this.earlier = earlier;
         this.session = session;
         this.lookup = lookup;
         this.task = task;
     }
 
-    /** The matches that come first in the search's order, those of split traces made anew. */
-    List<TraceMatch> of(List<TraceMatch> found) throws InterruptedException {
-        return all(found).stream().limit(task.limits().traces()).toList();
-    }
-
-    /** As {@link #of}, without the search's limit. */
-    List<TraceMatch> all(List<TraceMatch> found) throws InterruptedException {
+    /**
+     * The matches of those traces that are split: none if the whole trace does not match, several if
+     * its parts are far apart.
+     *
+     * @param joinsRecent whether live-stores have joined their own parts already
+     */
+    Map<TraceId, List<TraceMatch>> of(List<TopTraces.Kept> found, boolean joinsRecent)
+            throws InterruptedException {
         // Traces that are close in time are looked for in the same blocks.
-        List<TraceMatch> matches = found.stream().sorted(TraceOrder.NEWEST.comparator()).toList();
-        long matchBytes = matches.stream().mapToLong(TraceMatch::memoryBytes).sum();
-        List<TraceMatch> traces = new ArrayList<>();
+        List<TraceMatch> matches =
+                found.stream()
+                        .map(WholeTraces::withAllTimes)
+                        .sorted(TraceOrder.NEWEST.comparator())
+                        .toList();
+        Map<TraceId, List<TraceMatch>> whole = new HashMap<>();
+        Map<PlaceShare, List<TraceId>> byPlace = new LinkedHashMap<>();
         for (int from = 0; from < matches.size(); ) {
             List<TraceMatch> some = batch(matches.subList(from, matches.size()));
             from += some.size();
-            Map<TraceId, List<TraceShard>> split = split(some);
-            Set<TraceId> repeated = earlier.isPresent() ? earlier.get().had(split) : Set.of();
-            for (TraceMatch match : some) {
-                List<TraceShard> shards = split.get(match.traceId());
-                if (shards == null) {
-                    traces.add(match);
-                } else if (!repeated.contains(match.traceId())) {
-                    traces.addAll(whole(match, shards, matchBytes));
+            for (var trace : split(some).entrySet()) {
+                List<PlaceShare> places =
+                        trace.getValue().stream().flatMap(TraceShard::places).toList();
+                if (places.size() > 1 || !joinsRecent) {
+                    whole.put(trace.getKey(), new ArrayList<>());
+                    for (PlaceShare place : places) {
+                        byPlace.computeIfAbsent(place, _ -> new ArrayList<>()).add(trace.getKey());
+                    }
                 }
             }
         }
-        traces.sort(task.order().comparator());
-        return traces;
+        List<PlaceShare> shares = new ArrayList<>();
+        byPlace.forEach((place, ids) -> shares.add(place.with(TraceIds.of(ids))));
+        SearchTask all = task.after(Optional.empty(), whole.size());
+        session.runInOrder(
+                JoinPlanner.plan(all, shares),
+                (_, result) -> {
+                    for (TraceMatch match : all.answerOf(result).traces()) {
+                        whole.get(match.traceId()).add(match);
+                    }
+                });
+        return whole;
+    }
+
+    /** A trace that lasts from the start of its earliest part to the end of its best one. */
+    private static TraceMatch withAllTimes(TopTraces.Kept trace) {
+        TraceMatch all = trace.merged();
+        return all.withDuration(trace.best().startNanos() - all.startNanos() + all.durationNanos());
     }
 
     /** The first matches, which are looked for together: each batch costs a round of jobs. */
@@ -148,55 +163,11 @@ final class WholeTraces {
     }
 
     private boolean isCovered(BlockMeta block) {
-        return earlier.isPresent() && earlier.get().mayCover(block);
-    }
-
-    /**
-     * The whole trace's match; none if the whole does not match. One trace is in memory at a time;
-     * one that is too large for that keeps the match that a part of it had.
-     */
-    private List<TraceMatch> whole(TraceMatch match, List<TraceShard> shards, long matchBytes)
-            throws InterruptedException {
-        long maxBytes = Math.max(1, (session.maxBytes() - matchBytes) / MEMORY_FACTOR);
-        TraceCombiner found = new TraceCombiner(maxBytes);
-        lookup.read(
-                session,
-                new TraceQuery(
-                        match.traceId(),
-                        TraceQuery.Where.EVERYWHERE,
-                        Long.MIN_VALUE,
-                        Long.MAX_VALUE,
-                        maxBytes),
-                SpanFilter.ALL,
-                shards,
-                found,
-                bytes ->
-                        session.hold(
-                                Math.min(session.maxBytes(), matchBytes + MEMORY_FACTOR * bytes)));
-        if (found.partial()) {
-            session.lacks(
-                    "trace "
-                            + match.traceId().toHex()
-                            + " is too large to be assembled: its result covers only some of its spans");
-            return List.of(match);
+        if (earlier.isEmpty()) {
+            return false;
         }
-        var spans = TraceColumns.of(found.result());
-        TableVisitor<Answer.Traces> visitor = task.begin(new Unhurried());
-        visitor.visit(new SpanTable(spans), new SearchStats());
-        return visitor.answer().traces();
-    }
-
-    /** Asks for the whole trace, whatever else was found. */
-    private final class Unhurried implements JobControl {
-
-        @Override
-        public boolean isCancelled() {
-            return session.query().isAbandoned();
-        }
-
-        @Override
-        public long floorNanos() {
-            return 0;
-        }
+        long from = task.order() == TraceOrder.NEWEST ? earlier.get().startNanos() : 0;
+        Bounds covered = new Bounds(Math.max(from, task.startNanos()), task.endNanos());
+        return Place.areNear(Place.timesOf(block), covered);
     }
 }

@@ -2,8 +2,10 @@ package io.tempo.querier.job;
 
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TypedValue;
@@ -116,6 +118,22 @@ public sealed interface Answer {
         @Override
         public long memoryBytes() {
             return memoryBytes(spans.getSerializedSize());
+        }
+    }
+
+    /**
+     * Ids of traces.
+     *
+     * @param byPlace those of each place that was asked; empty if none has answered
+     * @param times of a live-store's spans, in unix nanoseconds; empty if it has none
+     */
+    record Ids(List<TraceIds> byPlace, Optional<Bounds> times) implements Answer {
+
+        public static final Ids NONE = new Ids(List.of(), Optional.empty());
+
+        @Override
+        public long memoryBytes() {
+            return byPlace.stream().mapToLong(TraceIds::memoryBytes).sum();
         }
     }
 }

@@ -8,14 +8,24 @@ import io.tempo.core.model.TenantId;
  * @param task what is asked
  * @param scope which data it is asked of
  */
-public record Job(TenantId tenant, Task<?> task, Scope scope) {
+public record Job(TenantId tenant, Task<?> task, Scope scope, TraceSubset subset) {
+
+    /** A job on all traces of its scope. */
+    public Job(TenantId tenant, Task<?> task, Scope scope) {
+        this(tenant, task, scope, TraceSubset.ALL);
+    }
+
+    /** The same job on other data. */
+    public Job on(Scope other) {
+        return new Job(tenant, task, other, subset);
+    }
 
     /**
      * Whether it reads columns of many spans here, which keeps a processor busy. Other jobs mostly
      * wait: for a live-store, or for a few pages.
      */
     public boolean isScan() {
-        return task instanceof Task.OfTables && !(scope instanceof Scope.Partitions);
+        return !(task instanceof Task.OfTraces) && !(scope instanceof Scope.Partitions);
     }
 
     /** Whether several partitions share it, which could have a job each. */

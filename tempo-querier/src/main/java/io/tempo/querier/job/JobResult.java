@@ -34,6 +34,7 @@ public record JobResult(
         Answer answer =
                 switch (asked) {
                     case Task.OfTables<?> task -> task.begin(control).answer();
+                    case Task.OfParts<?> task -> task.nothing();
                     case Task.FindTraces task -> new Answer.Places(List.of());
                     case Task.ReadTrace task ->
                             new Answer.Spans(

@@ -1,5 +1,6 @@
 package io.tempo.querier.job;
 
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 
 import java.util.Comparator;
@@ -15,7 +16,8 @@ import java.util.stream.IntStream;
  * @param endNanos no span of it ends later
  * @param bytes how much data it looks at, roughly; 0 for live data
  */
-public record PlannedJob(Job job, String place, int rowGroup, long startNanos, long endNanos, long bytes) {
+public record PlannedJob(
+        Job job, String place, int rowGroup, long startNanos, long endNanos, long bytes) {
 
     public static final Comparator<PlannedJob> NEWEST_FIRST =
             Comparator.comparingLong(PlannedJob::endNanos)
@@ -48,12 +50,38 @@ public record PlannedJob(Job job, String place, int rowGroup, long startNanos, l
         int parts = Math.max(2, Math.ceilDiv(count, most));
         return IntStream.range(0, parts)
                 .mapToObj(i -> all.numbers().subList(i * count / parts, (i + 1) * count / parts))
-                .map(some -> of(new Scope.Partitions(some, all.stored()), job.tenant(), job.task()))
+                .map(some -> new Scope.Partitions(some, all.stored()))
+                .map(some -> ofAnyTime(job.on(some), some.name()))
                 .toList();
     }
 
     /** How many jobs it can be split into: its partitions, or 1. */
     public int pieces() {
         return Math.max(1, job.scope().partitionCount());
+    }
+
+    /** The same job on some of its traces. */
+    public PlannedJob with(TraceSubset subset) {
+        Job some = new Job(job.tenant(), job.task(), job.scope(), subset);
+        return new PlannedJob(some, place, rowGroup, startNanos, endNanos, bytes);
+    }
+
+    /**
+     * A job for each of the blocks that share this one, which have one row group each; or itself.
+     */
+    public List<PlannedJob> byBlock() {
+        return job.scope() instanceof Scope.Places places
+                ? places.blocks().stream().map(this::alone).toList()
+                : List.of(this);
+    }
+
+    private PlannedJob alone(BlockMeta meta) {
+        return new PlannedJob(
+                job.on(new Scope.StoredBlock(meta, 0, 1)),
+                meta.blockId().toString(),
+                0,
+                meta.startNanos(),
+                Math.min(endNanos, meta.endNanos()),
+                meta.size());
     }
 }

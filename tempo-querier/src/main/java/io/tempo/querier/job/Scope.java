@@ -27,11 +27,15 @@ public sealed interface Scope {
             case StoredBlock stored -> false;
             case Partitions partitions -> false;
             case Places places -> !places.recent().isEmpty();
+            case Shares all -> all.shares().stream().anyMatch(share -> share.place().isOfView());
         };
     }
 
     /** Whether all of it is blocks in object storage, which never change. */
     default boolean isStored() {
+        if (this instanceof Shares all) {
+            return all.shares().stream().allMatch(share -> share.place().isStored());
+        }
         return this instanceof StoredBlock || this instanceof Places && !isOfView();
     }
 
@@ -125,6 +129,17 @@ public sealed interface Scope {
         public Places {
             recent = List.copyOf(recent);
             blocks = List.copyOf(blocks);
+        }
+    }
+
+    /** Places that are read together, to find their split traces or to join these. */
+    record Shares(List<PlaceShare> shares) implements Scope {
+
+        /** As they are named in reports. */
+        public static final String NAME = "split traces";
+
+        public Shares {
+            shares = List.copyOf(shares);
         }
     }
 }

@@ -4,6 +4,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.SearchExecutor;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TagSearch;
@@ -11,7 +12,9 @@ import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.search.TraceSearch;
+import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
 
@@ -20,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -29,14 +33,13 @@ import java.util.function.Supplier;
  */
 public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
-    /** Traces in reserve, see {@link #candidates}. */
-    private static final int MAX_RESERVE = 200;
-
     private final Question question;
     private final Limits limits;
     private final TraceSearch search;
     private final TraceOrder order;
     private final boolean usesIndex;
+    private final boolean needsWholeTraces;
+    private final Supplier<List<Pipeline>> partFilters;
 
     /** Only the query-frontend needs it. */
     private final Supplier<Condition> condition;
@@ -102,11 +105,16 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 this.order = TraceOrder.of(query.hints());
                 this.usesIndex = query.hints().usesIndex();
                 this.condition = () -> Conditions.of(query);
+                this.needsWholeTraces = SpanRelations.needsWholeTraces(query);
+                this.partFilters = () -> SpanRelations.partFilters(query);
             }
             case Question.Tags tags -> {
                 TagSearch byTags = new TagSearch(tags.tags(), tags.minNanos(), tags.maxNanos());
                 this.search = byTags;
                 this.usesIndex = true;
+                this.needsWholeTraces =
+                        tags.tags().size() > 1 || tags.minNanos() > 0 || tags.maxNanos() > 0;
+                this.partFilters = () -> tags.tags().isEmpty() ? List.of() : byTags.filters();
                 this.condition =
                         () ->
                                 Conditions.allOf(
@@ -132,8 +140,8 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     }
 
     /**
-     * A search that finds all of some traces that match, with one span of each span set. Unlike
-     * {@link #among}, this can be sent to another process.
+     * A search that finds all of some traces that match, with one span of each span set. Only the
+     * frontends of earlier versions ask for it.
      *
      * @param traces not empty
      */
@@ -189,21 +197,6 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
         return order;
     }
 
-    /**
-     * How many traces to collect before those that lie in several places are put together. What a
-     * trace's part says of its duration may be too little, so there are some in reserve.
-     */
-    public int candidates() {
-        return switch (order) {
-            case NEWEST, RANDOM -> limits.traces();
-            case LONGEST ->
-                    Math.clamp(
-                            (long) limits.traces() + Math.min(limits.traces(), MAX_RESERVE),
-                            1,
-                            Integer.MAX_VALUE);
-        };
-    }
-
     @Override
     public boolean usesIndex() {
         return usesIndex;
@@ -211,11 +204,17 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
     @Override
     public Condition condition() {
-        if (ids.isEmpty()) {
-            return condition.get();
-        }
-        List<Condition> traces = ids.stream().<Condition>map(Condition.HasTrace::new).toList();
-        return Conditions.allOf(List.of(condition.get(), Conditions.anyOf(traces)));
+        return condition.get();
+    }
+
+    @Override
+    public boolean needsWholeTraces() {
+        return needsWholeTraces;
+    }
+
+    @Override
+    public List<Pipeline> partFilters() {
+        return partFilters.get();
     }
 
     @Override
@@ -246,11 +245,32 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                         limits.endNanos(),
                         limits.spansPerSpanSet(),
                         control::isCancelled);
+        AtomicReference<TraceIds> skipped = new AtomicReference<>(TraceIds.NONE);
         TopTraces top =
                 new TopTraces(
-                        order, candidates(), control::floorNanos, limits.maxBytes(), wanted, after);
+                        order,
+                        limits.traces(),
+                        control::floorNanos,
+                        limits.maxBytes(),
+                        wanted.and(id -> !skipped.get().contains(id)),
+                        after);
         top.reportMemoryTo(control::hold);
         return new TableVisitor<>() {
+            @Override
+            public void skip(TraceIds traces) {
+                skipped.set(traces);
+            }
+
+            @Override
+            public boolean wants(TraceId id, long startNanos, long durationNanos) {
+                return top.mayEnter(id, startNanos, durationNanos);
+            }
+
+            @Override
+            public boolean mayGainFrom(TraceTable table) {
+                return top.mayGainFrom(table) && search.mayMatch(table, request);
+            }
+
             @Override
             public boolean readAhead(TraceTable table) {
                 return top.mayGainFrom(table) && search.readAhead(table, request);

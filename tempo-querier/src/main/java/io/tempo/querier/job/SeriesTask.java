@@ -3,7 +3,10 @@ package io.tempo.querier.job;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.core.traceql.metrics.MetricsPlan;
@@ -50,6 +53,16 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     }
 
     @Override
+    public boolean needsWholeTraces() {
+        return SpanRelations.needsWholeTraces(parsed);
+    }
+
+    @Override
+    public List<Pipeline> partFilters() {
+        return SpanRelations.partFilters(parsed);
+    }
+
+    @Override
     public long startNanos() {
         return plan.startNanos();
     }
@@ -75,6 +88,18 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     public TableVisitor<Answer.Series> begin(JobControl control) {
         PartialSeries all = plan.empty();
         return new TableVisitor<>() {
+            private TraceIds skipped = TraceIds.NONE;
+
+            @Override
+            public void skip(TraceIds traces) {
+                skipped = traces;
+            }
+
+            @Override
+            public boolean mayGainFrom(TraceTable table) {
+                return plan.mayMatch(table);
+            }
+
             @Override
             public boolean readAhead(TraceTable table) {
                 return plan.readAhead(table);
@@ -84,7 +109,7 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
             public void visit(TraceTable table, SearchStats stats) {
                 // Twice: arrays are copied when they grow, and when they are added.
                 LongConsumer growth = bytes -> control.hold(all.memoryBytes() + 2 * bytes);
-                all.add(plan.evaluate(table, stats, control::isCancelled, growth));
+                all.add(plan.evaluate(table, skipped, stats, control::isCancelled, growth));
                 control.hold(all.memoryBytes());
             }
 

@@ -51,6 +51,10 @@ public final class StoredSections {
 
     /** A job as it is sent to another process first; unchanged if it needs no names. */
     public static Job firstAttempt(Job job) {
+        if (job.scope() instanceof Scope.Shares all) {
+            return job.on(
+                    new Scope.Shares(all.shares().stream().map(StoredSections::named).toList()));
+        }
         if (job.scope() instanceof Scope.Partitions scope
                 && scope.stored().onDemand().isPresent()) {
             StoredBlocks known = scope.stored().onDemand().get().held.get(scope.numbers());
@@ -95,6 +99,28 @@ public final class StoredSections {
 
     private static Job naming(Job job, StoredBlocks names) {
         List<Integer> partitions = ((Scope.Partitions) job.scope()).numbers();
-        return new Job(job.tenant(), job.task(), new Scope.Partitions(partitions, names));
+        return job.on(new Scope.Partitions(partitions, names));
+    }
+
+    /**
+     * The query has just asked these partitions. If a stored section is read all the same, its
+     * traces are taken for split ones, whose repeated spans count once.
+     */
+    private static PlaceShare named(PlaceShare share) {
+        if (!(share.place() instanceof Scope.Partitions scope)
+                || scope.stored().onDemand().isEmpty()) {
+            return share;
+        }
+        StoredBlocks known =
+                scope.stored()
+                        .onDemand()
+                        .get()
+                        .held
+                        .getOrDefault(scope.numbers(), StoredBlocks.NONE);
+        return new PlaceShare(
+                share.tenant(),
+                new Scope.Partitions(scope.numbers(), known),
+                share.times(),
+                share.traces());
     }
 }

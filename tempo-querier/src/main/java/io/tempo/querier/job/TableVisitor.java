@@ -1,6 +1,8 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.traceql.engine.SearchStats;
 
 /** One job's answer in the making. For one thread. */
@@ -15,6 +17,19 @@ public interface TableVisitor<A extends Answer> {
 
     /** Looks at a table; what was looked at is added to {@code stats}. */
     void visit(TraceTable table, SearchStats stats);
+
+    /** Sets the traces that are left out of the next tables. Tags leave out none. */
+    default void skip(TraceIds traces) {}
+
+    /** Whether a trace in the window can change the answer, by its id and its times. */
+    default boolean wants(TraceId id, long startNanos, long durationNanos) {
+        return true;
+    }
+
+    /** Whether a table can change the answer, by its statistics, dictionaries and bloom filters. */
+    default boolean mayGainFrom(TraceTable table) {
+        return true;
+    }
 
     /** Whether it looks at all attributes of a table, and not at some columns. */
     default boolean needsAttributes() {

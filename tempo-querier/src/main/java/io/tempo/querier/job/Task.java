@@ -1,12 +1,16 @@
 package io.tempo.querier.job;
 
 import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.otlp.TraceCombiner;
+import io.tempo.core.traceql.Pipeline;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The question that a job answers. Immutable; shared by all jobs of a query.
@@ -42,6 +46,16 @@ public sealed interface Task<A extends Answer> {
 
         /** What a row group must have to change the answer. */
         Condition condition();
+
+        /** Whether what it finds of a span depends on the other spans of its trace. */
+        default boolean needsWholeTraces() {
+            return false;
+        }
+
+        /** As {@link io.tempo.core.traceql.SpanRelations#partFilters}. */
+        default List<Pipeline> partFilters() {
+            return List.of();
+        }
 
         /** What is asked, apart from the window: equal for tasks that ask the same. */
         Object key();
@@ -97,6 +111,58 @@ public sealed interface Task<A extends Answer> {
         @Override
         public Class<Answer.Outline> answerType() {
             return Answer.Outline.class;
+        }
+    }
+
+    /** A step in finding or joining split traces. */
+    sealed interface OfParts<A extends Answer> extends Task<A> {
+
+        /** The answer without data. */
+        default Answer nothing() {
+            return this instanceof ReadRecent
+                    ? new Answer.Spans(TracesData.getDefaultInstance(), Optional.empty(), false)
+                    : Answer.Ids.NONE;
+        }
+    }
+
+    /**
+     * Finds the split traces among {@link Scope.Shares}.
+     *
+     * @param targets only traces with a part in one of so many first places are wanted
+     * @param maxParts the answer is cut, and says so, at this many parts
+     */
+    record FindSplit(int targets, int maxParts) implements OfParts<Answer.Ids> {
+
+        /** Why an answer is partial that has reached a limit of parts. */
+        public static String tooMany(long maxParts) {
+            return "split traces have over %d parts, and the rest were judged part by part: ask for a shorter time range"
+                    .formatted(maxParts);
+        }
+
+        @Override
+        public Class<Answer.Ids> answerType() {
+            return Answer.Ids.class;
+        }
+    }
+
+    /** Asks a live-store for the times of its spans, and perhaps for the ids of its traces. */
+    record ListRecent(boolean withIds) implements OfParts<Answer.Ids> {
+
+        @Override
+        public Class<Answer.Ids> answerType() {
+            return Answer.Ids.class;
+        }
+    }
+
+    /**
+     * Asks a live-store for all its spans of some traces. If these are too many, the answer has
+     * none, and a {@code next}.
+     */
+    record ReadRecent(TraceIds ids) implements OfParts<Answer.Spans> {
+
+        @Override
+        public Class<Answer.Spans> answerType() {
+            return Answer.Spans.class;
         }
     }
 }

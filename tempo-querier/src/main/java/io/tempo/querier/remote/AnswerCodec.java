@@ -51,6 +51,7 @@ final class AnswerCodec {
         JobWork work = result.work();
         JobDone.Builder done =
                 JobDone.newBuilder()
+                        .setKnowsSplitTraces(true)
                         .setWork(
                                 JobWorkMessage.newBuilder()
                                         .setTraces(work.traces())
@@ -78,6 +79,7 @@ final class AnswerCodec {
             }
             case Answer.Series series ->
                     done.setSeries(ByteString.copyFrom(series.series().toBytes()));
+            case Answer.Ids ids -> done.setIds(SplitCodec.encode(ids));
             case Answer.Places places -> done.setPlaces(places(places));
             case Answer.Spans spans -> done.setSpans(spans(spans));
             case Answer.Outline outline -> {
@@ -143,6 +145,13 @@ final class AnswerCodec {
         if (job.isSplittable() && done.getPartitions() != job.scope().partitionCount()) {
             throw new SplitJobException("an older version has answered for one partition");
         }
+        JobResult result = result(done, job);
+        return done.getKnowsSplitTraces() || !SplitCodec.isNeeded(job)
+                ? result
+                : SplitCodec.ofOlderVersion(result, job);
+    }
+
+    private static JobResult result(JobDone done, Job job) {
         JobWorkMessage work = done.getWork();
         return new JobResult(
                 answer(done, job),
@@ -160,7 +169,7 @@ final class AnswerCodec {
                         : Optional.empty());
     }
 
-    private static Bounds bounds(Window window) {
+    static Bounds bounds(Window window) {
         return new Bounds(window.getStartNanos(), window.getEndNanos());
     }
 
@@ -210,6 +219,7 @@ final class AnswerCodec {
                 yield new Answer.Series(
                         PartialSeries.fromBytes(task.plan(), done.getSeries().toByteArray()));
             }
+            case IDS -> SplitCodec.decode(done.getIds());
             case PLACES -> places(done.getPlaces());
             case SPANS -> spans(done.getSpans());
             case OUTLINE -> {

@@ -59,6 +59,7 @@ final class JobCodec {
             case SeriesTask task -> message.setSeries(series(task));
             case TagNamesTask task -> message.setNames(names(task));
             case TagValuesTask task -> message.setValues(values(task));
+            case Task.OfParts<?> _ -> message.setFind(FindTracesMessage.getDefaultInstance());
             case Task.FindTraces task -> {
                 FindTracesMessage.Builder find = FindTracesMessage.newBuilder();
                 task.ids().forEach(id -> find.addIds(bytes(id)));
@@ -79,11 +80,21 @@ final class JobCodec {
                                     .setBegin(task.begin())
                                     .setMaxBytes(task.maxBytes()));
         }
-        switch (job.scope()) {
+        encode(job.scope(), message, message);
+        if (SplitCodec.isNeeded(job)) {
+            SplitCodec.encode(job, message);
+        }
+        return message.build();
+    }
+
+    /** Sets the scope of a message; its lists of dedicated columns are added to {@code job}. */
+    static void encode(Scope scope, JobMessage.Builder message, JobMessage.Builder job) {
+        switch (scope) {
+            case Scope.Shares _ -> message.setBlocks(StoredBlocksMessage.getDefaultInstance());
             case Scope.StoredBlock stored ->
                     message.setBlock(
                             StoredBlockMessage.newBuilder()
-                                    .setMeta(BlockMetaCodec.encode(stored.meta(), message))
+                                    .setMeta(BlockMetaCodec.encode(stored.meta(), job))
                                     .setFromRowGroup(stored.fromRowGroup())
                                     .setToRowGroup(stored.toRowGroup())
                                     .setFromStripe(stored.stripes().from())
@@ -91,7 +102,7 @@ final class JobCodec {
             case Scope.Places places when places.recent().isEmpty() -> {
                 StoredBlocksMessage.Builder blocks = StoredBlocksMessage.newBuilder();
                 places.blocks()
-                        .forEach(meta -> blocks.addMetas(BlockMetaCodec.encode(meta, message)));
+                        .forEach(meta -> blocks.addMetas(BlockMetaCodec.encode(meta, job)));
                 message.setBlocks(blocks);
             }
             case Scope.Partitions recent -> message.setPartition(partitions(recent));
@@ -99,7 +110,6 @@ final class JobCodec {
             case Scope.Live live -> throw recent();
             case Scope.LocalBlock local -> throw recent();
         }
-        return message.build();
     }
 
     private static IllegalArgumentException recent() {
@@ -183,7 +193,8 @@ final class JobCodec {
      * @throws IllegalArgumentException if it is none
      */
     static Job decode(JobMessage message) {
-        return new Job(new TenantId(message.getTenant()), task(message), scope(message));
+        Job job = new Job(new TenantId(message.getTenant()), task(message), scope(message));
+        return message.hasSplit() ? SplitCodec.decode(message, job) : job;
     }
 
     private static Task<?> task(JobMessage message) {
@@ -300,7 +311,7 @@ final class JobCodec {
         return text.isEmpty() ? SpanFilter.ALL : SpanFilter.of(text, Integer.MAX_VALUE);
     }
 
-    private static Scope scope(JobMessage message) {
+    static Scope scope(JobMessage message) {
         return switch (message.getScopeCase()) {
             case BLOCK ->
                     new Scope.StoredBlock(

@@ -103,7 +103,7 @@ final class LiveStoreCalls implements AutoCloseable {
 
     private Duration timeout() {
         return switch (job.task()) {
-            case Task.OfTables<?> task -> client.settings().tableTimeout();
+            case Task.OfTables<?> _, Task.OfParts<?> _ -> client.settings().tableTimeout();
             case Task.OfTraces<?> task -> client.settings().traceTimeout();
         };
     }

@@ -87,13 +87,7 @@ public final class PeerJobs implements JobRunner {
                             .withOlder(StoredBlocks.of(outcome.getOlderBlocks()).named());
             return more.isEmpty()
                     ? AnswerCodec.decode(outcome.getDone(), job)
-                    : ask(
-                            member,
-                            new Job(
-                                    job.tenant(),
-                                    job.task(),
-                                    new Scope.Partitions(member, more.get())),
-                            control);
+                    : ask(member, job.on(new Scope.Partitions(member, more.get())), control);
         }
         JobFailed failure = outcome.getFailed();
         AnswerCodec.throwIfFinal(failure);

@@ -64,7 +64,8 @@ public final class SpreadScans implements JobRunner {
         return switch (job.scope()) {
             case Scope.StoredBlock stored -> Optional.of(stored.meta());
             case Scope.Places places -> places.blocks().stream().findFirst();
-            case Scope.Live _, Scope.LocalBlock _, Scope.Partitions _ -> Optional.empty();
+            case Scope.Live _, Scope.LocalBlock _, Scope.Partitions _, Scope.Shares _ ->
+                    Optional.empty();
         };
     }
 

@@ -2,7 +2,9 @@ package io.tempo.querier.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.testing.TestSpans;
 import io.tempo.querier.Querier;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LargeTraces;
@@ -10,6 +12,7 @@ import io.tempo.querier.frontend.LocalWorkers;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.job.JobRunner;
+import java.util.UUID;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,6 +47,14 @@ final class TraceMemoryTest {
     @Test
     void aSearchSaysWhichTraceItCouldNotPutTogether() throws Exception {
         FrontendKit kit = kit(2 * SPANS * LargeTraces.BYTES_PER_SPAN);
+        long nanos = (FrontendKit.CLOCK.instant().getEpochSecond() - 90) * 1_000_000_000;
+        for (int half = 0; half < 2; half++) {
+            TestSpans huge = new TestSpans();
+            for (int span = 1 + half; span < 260_000; span += 2) {
+                huge.begin(7, span, 0).name("large").time(nanos, 1).end();
+            }
+            kit.store(new UUID(4, half), huge.columns());
+        }
         with(
                 kit,
                 new Querier(kit.store),
@@ -55,11 +66,13 @@ final class TraceMemoryTest {
                                     PartialAnswers.unwanted());
                     assertThat(answer.traces())
                             .extracting(TraceMatch::traceId)
-                            .containsExactly(LargeTraces.id(0));
+                            .containsExactly(LargeTraces.id(0), new TraceId(0, 7));
+                    assertThat(answer.traces().getFirst().services().get("large").spans())
+                            .isEqualTo(SPANS);
                     assertThat(answer.work().unreadable())
                             .singleElement()
                             .asString()
-                            .contains(LargeTraces.id(0).toHex(), "too large to be assembled");
+                            .contains(new TraceId(0, 7).toHex(), "too large to be assembled");
                 });
     }
 }

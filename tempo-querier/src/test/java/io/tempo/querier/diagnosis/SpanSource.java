@@ -19,9 +19,10 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.frontend.QueryWork;
 import io.tempo.querier.frontend.SampleAnswer;
+import io.tempo.querier.frontend.SampleExtent;
 import io.tempo.querier.frontend.SearchAnswer;
-import io.tempo.querier.frontend.TraceColumns;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.TraceColumns;
 
 import java.util.List;
 import java.util.Optional;
@@ -99,8 +100,7 @@ final class SpanSource implements TraceSource {
         return ByteString.copyFrom(Longs.toByteArray(number));
     }
 
-    @Override
-    public SearchAnswer search(Search search) {
+    SearchAnswer search(Search search) {
         Selection selection = search.selection();
         TopTraces top = new TopTraces(TraceOrder.RANDOM, search.traces(), () -> 0, Long.MAX_VALUE);
         SearchExecutor.of(TraceQl.parseAndValidate(selection.query()))
@@ -118,8 +118,8 @@ final class SpanSource implements TraceSource {
     }
 
     @Override
-    public SampleAnswer sample(Search search, double maxDataShare) {
-        return SampleAnswer.of(search(search));
+    public SampleAnswer sample(Search search, SampleExtent extent) {
+        return SampleAnswer.of(search(search).traces(), 1, List.of());
     }
 
     /** No test needs the attributes of an example. */

@@ -17,12 +17,14 @@ import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.recent.BlockPart;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.Querier;
 import io.tempo.querier.ScanScheduler;
+import io.tempo.querier.job.JobRunner;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -32,6 +34,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 
 /** Blocks with index files in memory, and query-frontends over them. */
 final class IndexKit {
@@ -46,6 +49,13 @@ final class IndexKit {
     private final BlockStore store = new BlockStore(objects, 1 << 24, 1 << 24, new ColumnCache(0));
     final IndexStore indexes = new IndexStore(store, 1 << 24);
     private long ids;
+
+    /** What the servers have that are made from now on. */
+    RecentSource recent = new RecentSource.InProcess(new FrontendKit.NothingRecent());
+
+    JobRunner liveStores;
+    UnaryOperator<JobRunner> wire = UnaryOperator.identity();
+    long resultCacheBytes;
 
     /** A query-frontend with a querier, whose caches are empty at first. */
     final class Server implements AutoCloseable {
@@ -69,18 +79,18 @@ final class IndexKit {
             queue = new JobQueue(CONFIG.maxOutstandingPerTenant(), metrics);
             frontend =
                     new QueryFrontend(
-                            new RecentSource.InProcess(new FrontendKit.NothingRecent()),
+                            recent,
                             list,
                             new IndexStore(own, 32 << 20),
-                            ResultCache.of(list, 0),
+                            ResultCache.of(list, resultCacheBytes),
                             queue,
                             CONFIG,
                             Duration.ZERO,
                             FrontendKit.memory(answerBytes),
                             metrics,
                             Clock.systemUTC());
-            querier = new Querier(own).with(scans, false);
-            workers = new LocalWorkers(queue, querier, 2);
+            querier = new Querier(own, liveStores).with(scans, false);
+            workers = new LocalWorkers(queue, wire.apply(querier), 2);
         }
 
         @Override
@@ -104,6 +114,13 @@ final class IndexKit {
 
     BlockMeta write(SpanColumns spans) throws IOException {
         return write(spans, spec(BlockVersion.VPARQUET5));
+    }
+
+    /** A block that only a live-store has. */
+    BlockPart writeRecent(SpanColumns spans) throws IOException {
+        BlockMeta meta = write(spans);
+        live.remove(meta);
+        return new BlockPart(store, meta, false);
     }
 
     /** Stores a live block, in place of any with its id. */

@@ -270,9 +270,9 @@ final class IndexProperties {
     private static Question search(RandomBlocks data, Random random, long[] window) {
         String query = data.search();
         // With or without indexes, a search that ends early depends on the order in which its jobs
-        // end if it can fail, or if the parts of a trace start at different times.
+        // end if it can fail.
         boolean mayFail = query.contains("!") || query.contains("/") || query.contains("= span");
-        int limit = mayFail || data.splitsTraces() ? 100_000 : 1 + random.nextInt(8);
+        int limit = mayFail ? 100_000 : 1 + random.nextInt(8);
         SearchTask.Limits limits = new SearchTask.Limits(window[0], window[1], limit, 3, 1L << 30);
         return new Question(
                 query + " limit " + limit,

@@ -354,7 +354,7 @@ final class IndexedQueriesTest {
                 assertThat(striped.traces()).hasSize(1).isEqualTo(whole.traces());
                 assertThat(striped.work().work().spans()).isLessThan(spans / 10);
                 assertThat(striped.work().work().bytes())
-                        .isLessThan(whole.work().work().bytes() / 4);
+                        .isLessThan(kit.live.getFirst().size() / 4);
             }
         }
     }

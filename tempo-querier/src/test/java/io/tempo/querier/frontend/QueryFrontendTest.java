@@ -98,7 +98,8 @@ final class QueryFrontendTest {
                     for (double share : new double[] {0.25, 0.5, 1}) {
                         SampleAnswer sample =
                                 kit.frontend.sample(
-                                        FrontendKit.query(), FrontendKit.search(all, 1000), share);
+                                        FrontendKit.query(), FrontendKit.search(all, 1000),
+                                        new SampleExtent(0, share, true));
                         assertThat(sample.dataShare()).isEqualTo(share);
                         assertThat((double) sample.traces().size() / FrontendKit.TRACES)
                                 .isBetween(share - 0.2, share + 0.2);
@@ -107,9 +108,8 @@ final class QueryFrontendTest {
                     assertThat(samples.get(0)).isSubsetOf(samples.get(1));
                     assertThat(samples.get(2))
                             .containsAll(samples.get(1))
-                            .isEqualTo(
-                                    SampleAnswer.of(search(kit, FrontendKit.query(), all, 1000))
-                                            .traces());
+                            .map(SampleAnswer.Drawn::trace)
+                            .isEqualTo(search(kit, FrontendKit.query(), all, 1000).traces());
                 });
     }
 

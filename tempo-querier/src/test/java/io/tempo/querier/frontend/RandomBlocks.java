@@ -45,11 +45,6 @@ final class RandomBlocks {
         this.splitsTraces = random.nextBoolean();
     }
 
-    /** Whether blocks have different parts of the same traces. */
-    boolean splitsTraces() {
-        return splitsTraces;
-    }
-
     /** The lower half of a trace id, which a block may have. */
     long traceId() {
         return firstTrace(random.nextInt(times.size())) + random.nextInt(80);

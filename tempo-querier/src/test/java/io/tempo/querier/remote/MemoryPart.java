@@ -11,7 +11,7 @@ import io.tempo.core.testing.Traces;
 import java.util.UUID;
 
 /** Spans in memory as a part of recent data. */
-record MemoryPart(UUID blockId, SpanColumns columns) implements LivePart {
+public record MemoryPart(UUID blockId, SpanColumns columns) implements LivePart {
 
     @Override
     public long startNanos() {

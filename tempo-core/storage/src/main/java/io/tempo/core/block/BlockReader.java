@@ -215,14 +215,14 @@ public final class BlockReader {
     }
 
     /** Those of some traces that the block has, as a table for each row group. Reads only ids. */
-    public List<TraceTable> tables(TraceIds ids) throws IOException {
-        return locator.rows(ids).stream().<TraceTable>map(BlockTraceTable::new).toList();
+    public List<TraceTable> tables(TraceIds ids, ReadGate gate) throws IOException {
+        return locator.rows(ids, gate).stream().<TraceTable>map(BlockTraceTable::new).toList();
     }
 
     /** Everything that is stored of those of some traces that the block has, by row group. */
-    public List<SpanColumns> findTraces(TraceIds ids) throws IOException {
+    public List<SpanColumns> findTraces(TraceIds ids, ReadGate gate) throws IOException {
         List<SpanColumns> found = new ArrayList<>();
-        for (RowRange rows : locator.rows(ids)) {
+        for (RowRange rows : locator.rows(ids, gate)) {
             found.add(SpanAssembler.read(rows));
         }
         return found;

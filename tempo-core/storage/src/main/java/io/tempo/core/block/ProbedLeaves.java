@@ -23,8 +23,8 @@ final class ProbedLeaves {
     /** With more than this part of the rows, whole columns are cheaper. */
     private static final int MAX_ROWS_PART = 3;
 
-/** Rows whose texts are in memory at a time. */
-private static final int DECODED_ROWS = 1024;
+    /** Rows whose texts are in memory at a time. */
+    private static final int DECODED_ROWS = 1024;
 
     private final RowRange rows;
     private final ValueProbe probe;
@@ -116,7 +116,12 @@ private static final int DECODED_ROWS = 1024;
     private void search(int leaf) throws IOException {
         if (encoded.get(leaf)) {
             LeafData data = rows.read(leaf);
-            addRows(leaf, data, 0, rows.rows(), value -> data.strings().length(data.ids()[value]) > 0);
+            addRows(
+                    leaf,
+                    data,
+                    0,
+                    rows.rows(),
+                    value -> data.strings().length(data.ids()[value]) > 0);
         } else if (typeOf(leaf) != PhysicalType.BYTE_ARRAY) {
             searchNumbers(leaf, probe.number().orElseThrow());
         } else if (hasDictionary(leaf)) {
@@ -130,7 +135,12 @@ private static final int DECODED_ROWS = 1024;
         LeafData data = rows.read(leaf);
         long[] numbers = data.numbers();
         boolean areFloats = typeOf(leaf) == PhysicalType.DOUBLE;
-        addRows(leaf, data, 0, rows.rows(), value ->
+        addRows(
+                leaf,
+                data,
+                0,
+                rows.rows(),
+                value ->
                         wanted
                                 == (areFloats
                                         ? Double.longBitsToDouble(numbers[value])
@@ -139,20 +149,31 @@ private static final int DECODED_ROWS = 1024;
 
     private void searchDictionary(int leaf) throws IOException {
         ByteStrings dictionary = rows.dictionary(leaf);
-        if (probe.text().mayMatch(dictionary.bytes(), 0, dictionary.offset(dictionary.size()))) { searchTexts(leaf, 0, rows.rows()); } }
+        if (probe.text().mayMatch(dictionary.bytes(), 0, dictionary.offset(dictionary.size()))) {
+            searchTexts(leaf, 0, rows.rows());
+        }
+    }
 
-private void searchPages(int leaf) throws IOException {
-BitSet ofPages;
-try { ofPages = PageSearch.rowsWith(rows.file, rows.rowGroup, leaf, probe.text()); } catch (IOException e) { throw rows.failed(leaf, e); }
-for (int from = ofPages.nextSetBit(0); from >= 0 && !areMany(); ) {
-int to = Math.min(ofPages.nextClearBit(from), from + DECODED_ROWS);
-searchTexts(leaf, from, to);
-from = ofPages.nextSetBit(to); } }
+    private void searchPages(int leaf) throws IOException {
+        BitSet ofPages;
+        try {
+            ofPages = PageSearch.rowsWith(rows.file, rows.rowGroup, leaf, probe.text());
+        } catch (IOException e) {
+            throw rows.failed(leaf, e);
+        }
+        for (int from = ofPages.nextSetBit(0); from >= 0 && !areMany(); ) {
+            int to = Math.min(ofPages.nextClearBit(from), from + DECODED_ROWS);
+            searchTexts(leaf, from, to);
+            from = ofPages.nextSetBit(to);
+        }
+    }
 
-private boolean areMany() { return found.cardinality() > rows.rows() / MAX_ROWS_PART; }
+    private boolean areMany() {
+        return found.cardinality() > rows.rows() / MAX_ROWS_PART;
+    }
 
-private void searchTexts(int leaf, int fromRow, int toRow) throws IOException {
-LeafData data = rows.part(fromRow, toRow).read(leaf);
+    private void searchTexts(int leaf, int fromRow, int toRow) throws IOException {
+        LeafData data = rows.part(fromRow, toRow).read(leaf);
         ByteStrings texts = data.strings();
         BitSet wanted = new BitSet();
         for (int id = 0; id < texts.size(); id++) {
@@ -163,8 +184,10 @@ LeafData data = rows.part(fromRow, toRow).read(leaf);
         addRows(leaf, data, fromRow, toRow, value -> wanted.get(data.ids()[value]));
     }
 
-    private void addRows(int leaf, LeafData data, int fromRow, int toRow, IntPredicate isWanted) throws IOException {
-int[] start = rows.starts(leaf, data, 0, toRow - fromRow); for (int row = 0; row < toRow - fromRow; row++) {
+    private void addRows(int leaf, LeafData data, int fromRow, int toRow, IntPredicate isWanted)
+            throws IOException {
+        int[] start = rows.starts(leaf, data, 0, toRow - fromRow);
+        for (int row = 0; row < toRow - fromRow; row++) {
             for (int value = start[row]; value < start[row + 1]; value++) {
                 if (isWanted.test(value)) {
                     found.set(fromRow + row);

@@ -6,6 +6,7 @@ import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ColumnBounds;
 import io.tempo.core.parquet.ColumnCache.Kind;
 import io.tempo.core.parquet.ParquetFile;
+import io.tempo.core.parquet.ReadGate;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -79,7 +80,7 @@ final class TraceLocator {
     }
 
     /** The rows of those of some traces that the file has, by row group. */
-    List<RowRange> rows(TraceIds wanted) throws IOException {
+    List<RowRange> rows(TraceIds wanted, ReadGate gate) throws IOException {
         List<RowRange> found = new ArrayList<>();
         for (int next = 0; next < wanted.size() && file.rowGroupCount() > 0; ) {
             TraceId first = wanted.get(next);
@@ -92,7 +93,7 @@ final class TraceLocator {
             TraceIds here = wanted.between(first, ids.last());
             int[] rows = here.stream().mapToInt(ids::indexOf).filter(row -> row >= 0).toArray();
             if (rows.length > 0) {
-                found.add(range(rowGroup, 0, ids.size()).select(rows));
+                found.add(range(rowGroup, 0, ids.size(), gate).select(rows));
             }
             next += here.size();
         }
@@ -113,9 +114,11 @@ final class TraceLocator {
     }
 
     private Row find(TraceId id, int rowGroup) throws IOException {
-        ColumnBounds bounds = bounds(rowGroup);
         int from = 0;
         int to = file.rows(rowGroup);
+        // A search has often just read the ids of the whole row group.
+        long[] all = range(rowGroup, from, to).keptTraceIds();
+        ColumnBounds bounds = all == null ? bounds(rowGroup) : null;
         if (bounds != null && areIds(bounds)) {
             int page = page(bounds.min(), bounds.pages(), id);
             if (page < 0) {
@@ -124,7 +127,7 @@ final class TraceLocator {
             from = (int) bounds.firstRow()[page];
             to = (int) bounds.firstRow()[page + 1];
         }
-        long[] ids = ids(rowGroup, from, to);
+        long[] ids = all == null ? ids(rowGroup, from, to) : all;
         int low = 0;
         int high = to - from;
         while (low < high) {
@@ -234,9 +237,13 @@ final class TraceLocator {
     }
 
     private RowRange range(int rowGroup, int fromRow, int toRow) {
+        return range(rowGroup, fromRow, toRow, ReadGate.OPEN);
+    }
+
+    private RowRange range(int rowGroup, int fromRow, int toRow, ReadGate gate) {
         return new RowRange(
                 schema,
-                file.share(),
+                file.share(gate),
                 name + "/" + BlockSource.DATA_OBJECT_NAME,
                 rowGroup,
                 fromRow,

@@ -4,6 +4,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
@@ -28,7 +29,7 @@ record BlockPlace(BlockStore store, BlockMeta meta) implements Place {
     }
 
     @Override
-    public Optional<List<TraceTable>> parts(TraceIds ids) throws IOException {
-        return Optional.of(store.open(meta).tables(ids));
+    public Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) throws IOException {
+        return Optional.of(store.open(meta).tables(ids, gate));
     }
 }

@@ -19,7 +19,7 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.model.ValueType;
-import io.tempo.core.storage.Concurrently;
+import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.tempopb.ServiceStats;
 
 import java.io.IOException;
@@ -48,8 +48,6 @@ import java.util.stream.Stream;
  * the tables when it is first needed. Not thread-safe.
  */
 public final class JoinedTable implements TraceTable {
-    /** Tables that read from object storage at a time. */
-    static final int CONCURRENT_PARTS = 32;
 
     /** Heap bytes of a span's joined columns, beside those of its part. */
     private static final long SPAN_BYTES = 100;
@@ -57,6 +55,7 @@ public final class JoinedTable implements TraceTable {
     private static final int STATUS_ERROR = 2;
 
     private final List<TraceTable> parts;
+    private final PartReads reads;
     private final boolean keepsRepeats;
     private final TraceIds ids;
 
@@ -77,10 +76,19 @@ public final class JoinedTable implements TraceTable {
 
     /** Joins tables whose traces ascend by id. Reads only the ids. */
     public JoinedTable(List<TraceTable> parts) {
-        this(parts, parts, false);
+        this(parts, new PartReads(ReadGate.OPEN));
     }
 
-    private JoinedTable(List<TraceTable> parts, List<TraceTable> origins, boolean keepsRepeats) {
+    JoinedTable(List<TraceTable> parts, PartReads reads) {
+        this(parts, parts, reads, false);
+    }
+
+    private JoinedTable(
+            List<TraceTable> parts,
+            List<TraceTable> origins,
+            PartReads reads,
+            boolean keepsRepeats) {
+        this.reads = reads;
         this.parts = parts;
         this.origins = origins;
         this.keepsRepeats = keepsRepeats;
@@ -137,7 +145,7 @@ public final class JoinedTable implements TraceTable {
                 selected.add(rows.length == here.length ? parts.get(p) : parts.get(p).select(rows));
             }
         }
-        return new JoinedTable(selected, origins, keepsRepeats);
+        return new JoinedTable(selected, origins, reads, keepsRepeats);
     }
 
     @Override
@@ -218,7 +226,7 @@ public final class JoinedTable implements TraceTable {
             readAhead(List.of(TableColumn.Derived.STRUCTURE));
             return JoinedOwners.below(parts, traces, traceCount(), TraceTable::traceSpanStart);
         }
-        JoinedTable all = new JoinedTable(parts, origins, true);
+        JoinedTable all = new JoinedTable(parts, origins, reads, true);
         return all.owners(SPAN).without(RepeatedSpans.in(all));
     }
 
@@ -415,9 +423,8 @@ public final class JoinedTable implements TraceTable {
 
     private void readPartsAhead(Collection<TableColumn> columns) {
         try {
-            Concurrently.forEach(
+            reads.round(
                     parts.stream().filter(TraceTable::isRemote).toList(),
-                    CONCURRENT_PARTS,
                     part -> part.readAhead(columns));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

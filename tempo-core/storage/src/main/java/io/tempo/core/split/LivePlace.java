@@ -3,6 +3,7 @@ package io.tempo.core.split;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.LivePart;
 
 import java.util.List;
@@ -22,7 +23,7 @@ record LivePlace(LivePart part) implements Place {
     }
 
     @Override
-    public Optional<List<TraceTable>> parts(TraceIds ids) {
+    public Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) {
         TraceTable all = part.table();
         int[] traces =
                 IntStream.range(0, all.traceCount())

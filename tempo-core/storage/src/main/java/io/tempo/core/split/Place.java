@@ -4,6 +4,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
@@ -35,7 +36,7 @@ public interface Place {
      *
      * @return empty if they are too large to be read at once
      */
-    Optional<List<TraceTable>> parts(TraceIds ids) throws IOException;
+    Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) throws IOException;
 
     static Place of(BlockStore store, BlockMeta block) {
         return new BlockPlace(store, block);

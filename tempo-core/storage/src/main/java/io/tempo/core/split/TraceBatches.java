@@ -3,7 +3,7 @@ package io.tempo.core.split;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.storage.Concurrently;
+import io.tempo.core.parquet.ReadGate;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,6 +33,11 @@ public final class TraceBatches {
     public interface Visitor {
         /** Whether it reads all attributes, and not some columns. */
         boolean needsAttributes();
+
+        /** The batch before is garbage now. Returns the gate for the reads of the next one. */
+        default ReadGate nextBatch() {
+            return ReadGate.OPEN;
+        }
 
         /** Chooses traces by their ids and times, before any spans are read. */
         default IntPredicate wanted(TraceTable traces) {
@@ -107,7 +112,7 @@ public final class TraceBatches {
         if (cancelled.getAsBoolean()) {
             throw new CancellationException("reading split traces was cancelled");
         }
-        JoinedTable all = open(range).orElse(null);
+        JoinedTable all = open(range, new PartReads(visitor.nextBatch())).orElse(null);
         if (all == null) {
             return 2;
         }
@@ -128,15 +133,14 @@ public final class TraceBatches {
         return 0;
     }
 
-    private Optional<JoinedTable> open(TraceIds range) throws IOException {
+    private Optional<JoinedTable> open(TraceIds range, PartReads reads) throws IOException {
         Map<Integer, Optional<List<TraceTable>>> parts = new ConcurrentSkipListMap<>();
-        Concurrently.forEach(
+        reads.round(
                 IntStream.range(0, shares.size()).boxed().toList(),
-                JoinedTable.CONCURRENT_PARTS,
                 i -> {
                     TraceIds ids = shares.get(i).traces.between(range.get(0), range.last());
                     if (!ids.isEmpty()) {
-                        parts.put(i, shares.get(i).place.parts(ids));
+                        parts.put(i, shares.get(i).place.parts(ids, reads));
                     }
                 });
         if (parts.containsValue(Optional.empty())) {
@@ -146,6 +150,7 @@ public final class TraceBatches {
                 new JoinedTable(
                         parts.values().stream()
                                 .flatMap(tables -> tables.orElseThrow().stream())
-                                .toList()));
+                                .toList(),
+                        reads));
     }
 }

@@ -1,6 +1,8 @@
 package io.tempo.core.search;
 
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.Bits;
@@ -11,6 +13,7 @@ import io.tempo.core.traceql.engine.TableEvaluation;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.BitSet;
+import java.util.List;
 
 /** All traces that a query finds, rather than the newest. Immutable; thread-safe. */
 public final class MatchingTraces {
@@ -33,6 +36,16 @@ public final class MatchingTraces {
      */
     public static MatchingTraces of(Query query) {
         return new MatchingTraces(QueryPlan.of(query, Dialect.REFERENCE), 0, 0);
+    }
+
+    /** Likewise, of a pipeline alone. */
+    public static MatchingTraces of(Pipeline pipeline) {
+        return new MatchingTraces(QueryPlan.of(pipeline, Dialect.REFERENCE), 0, 0);
+    }
+
+    /** The columns that {@link #in} is expected to read. */
+    public List<TableColumn> columns(TraceTable table) {
+        return plan.filterColumns(table, startNanos, endNanos);
     }
 
     /** Whether the query searches for words, and so reads all attributes. */
@@ -60,7 +73,8 @@ public final class MatchingTraces {
         }
     }
 
-    private BitSet find(TraceTable table) {
+    /** As {@link #in}, but throws {@link UncheckedIOException}. */
+    public BitSet find(TraceTable table) {
         BitSet found = new BitSet();
         if (plan.isConstantFalse()) {
             return found;

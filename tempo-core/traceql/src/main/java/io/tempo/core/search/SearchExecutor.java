@@ -54,4 +54,9 @@ public final class SearchExecutor implements TraceSearch {
     public boolean readAhead(TraceTable table, SearchRequest request) {
         return SpanSelection.readAhead(table, plan, request, List.of());
     }
+
+    @Override
+    public boolean mayMatch(TraceTable table, SearchRequest request) {
+        return plan.mayMatch(table, request.startNanos(), request.endNanos());
+    }
 }

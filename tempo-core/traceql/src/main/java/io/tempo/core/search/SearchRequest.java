@@ -19,7 +19,7 @@ public record SearchRequest(
     public static final SearchRequest EVERYTHING = new SearchRequest(0, 0, 0, () -> false);
 
     /** Whether a trace is in the window; its times are nanoseconds, unsigned. */
-    boolean overlaps(long traceStart, long traceDuration) {
+    public boolean overlaps(long traceStart, long traceDuration) {
         return (startNanos == 0 && endNanos == 0)
                 || (Long.compareUnsigned(traceStart, endNanos) <= 0
                         && Long.compareUnsigned(traceStart + traceDuration, startNanos) >= 0);

@@ -27,4 +27,9 @@ public interface TraceSearch {
      * @return false if the table is known to have none
      */
     boolean readAhead(TraceTable table, SearchRequest request);
+
+    /** Whether a table may have matches, by its statistics, dictionaries and bloom filters. */
+    default boolean mayMatch(TraceTable table, SearchRequest request) {
+        return true;
+    }
 }

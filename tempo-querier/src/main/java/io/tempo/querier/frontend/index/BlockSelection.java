@@ -21,8 +21,11 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Which row groups of a query's stored blocks still have to be scanned. It begins with all, and
@@ -97,9 +100,11 @@ public final class BlockSelection {
         }
     }
 
-    QueryAccount account() { return reads.account(); }
+    QueryAccount account() {
+        return reads.account();
+    }
 
- Window window() {
+    Window window() {
         return window;
     }
 
@@ -144,17 +149,16 @@ public final class BlockSelection {
     <T, R> List<Optional<R>> read(
             List<T> items, Function<T, IndexFile> fileOf, IndexReads.Read<T, R> read)
             throws InterruptedException {
-        return reads
-                .each(
-                        items,
-                        each -> {
-                            try {
-                                return read.apply(each);
-                            } catch (IOException e) {
-                                indexes.failed(fileOf.apply(each), e);
-                                throw e;
-                            }
-                        });
+        return reads.each(
+                items,
+                each -> {
+                    try {
+                        return read.apply(each);
+                    } catch (IOException e) {
+                        indexes.failed(fileOf.apply(each), e);
+                        throw e;
+                    }
+                });
     }
 
     /** Takes away the row groups that have nothing in the window, or where a condition fails. */
@@ -254,6 +258,21 @@ public final class BlockSelection {
         choice.rowGroups = new BitSet();
     }
 
+    /** Lets no index answer for some blocks, since it counts the parts of their split traces. */
+    public void withSplitTraces(List<BlockMeta> blocks) {
+        Set<UUID> ids = blocks.stream().map(BlockMeta::blockId).collect(Collectors.toSet());
+        indexed.replaceAll(
+                each ->
+                        new IndexedBlocks(
+                                each.file(),
+                                each.blocks().stream()
+                                        .filter(block -> !ids.contains(block.meta().blockId()))
+                                        .toList()));
+        blocks.stream()
+                .filter(this::isIndexed)
+                .forEach(meta -> scanned(meta, "it has parts of split traces"));
+    }
+
     /** Notes why a block is scanned, for {@code explain}. */
     void scanned(BlockMeta meta, String reason) {
         choices.get(meta).scanReason = reason;
@@ -271,13 +290,11 @@ public final class BlockSelection {
     }
 
     /** Jobs for those row groups and stripes of a job that are left. */
-    public List<PlannedJob> cut(PlannedJob planned)  {
+    public List<PlannedJob> cut(PlannedJob planned) {
         return switch (planned.job().scope()) {
             case Scope.StoredBlock stored when isIndexed(stored.meta()) -> cut(planned, stored);
             case Scope.Places places when places.blocks().stream().anyMatch(this::hasStripes) ->
-                    places.blocks().stream()
-                            .flatMap(meta -> cut(alone(planned.job(), meta)).stream())
-                            .toList();
+                    planned.byBlock().stream().flatMap(one -> cut(one).stream()).toList();
             default -> List.of(planned);
         };
     }
@@ -288,17 +305,6 @@ public final class BlockSelection {
 
     private boolean hasStripes(BlockMeta meta) {
         return isIndexed(meta) && !choices.get(meta).stripes.isEmpty();
-    }
-
-    /** The job for one of the blocks that share a job; each has one row group. */
-    private static PlannedJob alone(Job shared, BlockMeta meta) {
-        return new PlannedJob(
-                new Job(shared.tenant(), shared.task(), new Scope.StoredBlock(meta, 0, 1)),
-                meta.blockId().toString(),
-                0,
-                meta.startNanos(),
-                meta.endNanos(),
-                meta.size());
     }
 
     private List<PlannedJob> cut(PlannedJob planned, Scope.StoredBlock all) {

@@ -20,15 +20,17 @@ import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
  * Finds and opens the index files of a query's blocks, and lets them exclude what cannot match.
- * With empty caches that takes three rounds of reads: catalogs, heads, pages. For the query's thread.
+ * With empty caches that takes three rounds of reads: catalogs, heads, pages. For the query's
+ * thread.
  */
 public final class BlockSelector {
     private final IndexStore indexes;
- private final IndexReads reads;
+    private final IndexReads reads;
 
     /** A file that is still to be opened, and the blocks that it is expected to have. */
     private record Wanted(IndexEntry entry, List<BlockMeta> blocks) {}
@@ -39,7 +41,8 @@ public final class BlockSelector {
     }
 
     /** Those of some blocks that are in the window of a task, without what indexes exclude. */
-    public BlockSelection select(List<BlockMeta> stored, Task.OfTables<?> task) throws InterruptedException {
+    public BlockSelection select(List<BlockMeta> stored, Task.OfTables<?> task)
+            throws InterruptedException {
         BlockSelection selection = open(stored, task);
         Condition condition = task.condition();
         selection.exclude(condition);
@@ -50,30 +53,40 @@ public final class BlockSelector {
     }
 
     /** Those in the window of a task, with their index files; nothing is excluded. */
-    public BlockSelection open(List<BlockMeta> stored, Task.OfTables<?> task) throws InterruptedException {
-        List<BlockMeta> blocks = stored.stream().filter(meta -> meta.overlaps(task.startNanos(), task.endNanos())).toList();
+    public BlockSelection open(List<BlockMeta> stored, Task.OfTables<?> task)
+            throws InterruptedException {
+        List<BlockMeta> blocks =
+                stored.stream()
+                        .filter(meta -> meta.overlaps(task.startNanos(), task.endNanos()))
+                        .toList();
         Overlap overlap = task instanceof SeriesTask ? Overlap.SPAN_STARTS : Overlap.TRACES;
         Window window = new Window(task.startNanos(), task.endNanos(), overlap);
         if (!task.usesIndex()) {
             return new BlockSelection(reads, indexes, blocks, window, "index=false");
         }
-        return open( blocks, window);
+        return open(blocks, window);
+    }
+
+    /** Tells those of some blocks that may meet a condition, at any time. */
+    public Predicate<BlockMeta> mayMeet(List<BlockMeta> blocks, Condition condition)
+            throws InterruptedException {
+        BlockSelection selection = open(blocks, Window.NONE);
+        selection.exclude(condition);
+        return selection::isScanned;
     }
 
     /** Those of some blocks that may have spans of any of some traces. */
-    public List<BlockMeta> withTraces( List<BlockMeta> blocks, List<TraceId> ids)
+    public List<BlockMeta> withTraces(List<BlockMeta> blocks, List<TraceId> ids)
             throws InterruptedException {
-        BlockSelection selection = open( blocks, Window.NONE);
-        selection.exclude(
-                Conditions.anyOf(ids.stream().<Condition>map(Condition.HasTrace::new).toList()));
-        return blocks.stream().filter(selection::isScanned).toList();
+        Condition any =
+                Conditions.anyOf(ids.stream().<Condition>map(Condition.HasTrace::new).toList());
+        return blocks.stream().filter(mayMeet(blocks, any)).toList();
     }
 
-    private BlockSelection open( List<BlockMeta> blocks, Window window)
-            throws InterruptedException {
+    private BlockSelection open(List<BlockMeta> blocks, Window window) throws InterruptedException {
         BlockSelection selection = new BlockSelection(reads, indexes, blocks, window, "no index");
-        List<BlockMeta> left = add(selection, wanted( blocks, catalog -> catalog));
-        add(selection, wanted( left, all -> all.without(IndexEntry::isDayFile)));
+        List<BlockMeta> left = add(selection, wanted(blocks, catalog -> catalog));
+        add(selection, wanted(left, all -> all.without(IndexEntry::isDayFile)));
         return selection;
     }
 
@@ -95,7 +108,7 @@ public final class BlockSelector {
         return left;
     }
 
-    private List<Wanted> wanted( List<BlockMeta> blocks, UnaryOperator<IndexCatalog> usable)
+    private List<Wanted> wanted(List<BlockMeta> blocks, UnaryOperator<IndexCatalog> usable)
             throws InterruptedException {
         List<String> tenants = blocks.stream().map(BlockMeta::tenantId).distinct().toList();
         List<Optional<IndexCatalog>> catalogs =
@@ -131,7 +144,9 @@ public final class BlockSelector {
                 kept.add(each);
             } else {
                 each.blocks.forEach(
-                        meta -> selection.scanned(meta, "the query has no memory for more index files"));
+                        meta ->
+                                selection.scanned(
+                                        meta, "the query has no memory for more index files"));
             }
         }
         return kept;

@@ -1,6 +1,7 @@
 package io.tempo.core.traceql.engine;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SearchWords;
@@ -52,6 +53,21 @@ public final class TableEvaluation {
      */
     public Bits candidates() {
         return candidates;
+    }
+
+    /** Takes some traces out of the answer. */
+    public void skip(TraceIds traces) {
+        if (traces.isEmpty() || candidates.isEmpty()) {
+            return;
+        }
+        int[] start = context.table.traceSpanStart();
+        Bits skipped = Bits.none(candidates.size());
+        for (int trace = 0; trace < context.table.traceCount(); trace++) {
+            if (traces.contains(context.table.traceId(trace))) {
+                skipped.set(start[trace], start[trace + 1]);
+            }
+        }
+        candidates.andNot(skipped);
     }
 
     /** Whether the query only filters, so that {@link #candidates} is the answer. */

@@ -3,6 +3,7 @@ package io.tempo.core.traceql.metrics;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.traceql.Hints;
 import io.tempo.core.traceql.MetricsExpression;
 import io.tempo.core.traceql.MetricsExpression.MetricsConstant;
@@ -173,6 +174,11 @@ public final class MetricsPlan {
                 && units.stream().allMatch(unit -> unit.canReuse(other, starts));
     }
 
+    /** Whether a table may contribute, by its statistics, dictionaries and bloom filters. */
+    public boolean mayMatch(TraceTable table) {
+        return units.stream().anyMatch(u -> u.plan().mayMatch(table, startNanos(), endNanos()));
+    }
+
     /**
      * {@linkplain TraceTable#readAhead Reads ahead} what {@link #evaluate} needs.
      *
@@ -200,12 +206,19 @@ public final class MetricsPlan {
      *     evaluated on the table's spans
      */
     public PartialSeries evaluate(TraceTable table, SearchStats stats, BooleanSupplier cancelled) {
-        return evaluate(table, stats, cancelled, _ -> {});
+        return evaluate(table, TraceIds.NONE, stats, cancelled, _ -> {});
     }
 
-    /** Likewise; {@code growth} is told the heap bytes of the result before they are allocated. */
+    /**
+     * Likewise, without some traces; {@code growth} is told the heap bytes of the result before they
+     * are allocated.
+     */
     public PartialSeries evaluate(
-            TraceTable table, SearchStats stats, BooleanSupplier cancelled, LongConsumer growth) {
+            TraceTable table,
+            TraceIds skipped,
+            SearchStats stats,
+            BooleanSupplier cancelled,
+            LongConsumer growth) {
         PartialSeries result = empty(growth);
         long spans = 0;
         for (int u = 0; u < units.size(); u++) {
@@ -215,6 +228,7 @@ public final class MetricsPlan {
             }
             TableEvaluation evaluation =
                     unit.plan().evaluate(table, startNanos(), endNanos(), cancelled);
+            evaluation.skip(skipped);
             spans = Math.max(spans, evaluation.candidates().size());
             if (!evaluation.candidates().isEmpty()) {
                 result.unit(u).evaluate(table, evaluation, cancelled);

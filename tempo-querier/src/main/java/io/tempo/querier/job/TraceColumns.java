@@ -1,4 +1,4 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.job;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.SpanColumns;

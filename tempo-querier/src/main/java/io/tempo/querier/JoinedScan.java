@@ -1,0 +1,94 @@
+package io.tempo.querier;
+
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.memory.Purpose;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.search.SearchRequest;
+import io.tempo.core.split.JoinedTable;
+import io.tempo.core.split.TraceBatches;
+import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.querier.job.SampleRange;
+import io.tempo.querier.job.TableVisitor;
+import io.tempo.querier.job.Task;
+
+import java.util.List;
+import java.util.function.IntPredicate;
+
+/** Gives the batches of a job's split traces to its visitor. For one thread. */
+final class JoinedScan implements TraceBatches.Visitor {
+    private final Task.OfTables<?> task;
+    private final SampleRange sample;
+    private final TableVisitor<?> visitor;
+    private final RunningJob job;
+    private final SearchStats stats;
+    private final Unreadable unreadable;
+    private final List<MatchingTraces> partFilters;
+
+    JoinedScan(
+            Task.OfTables<?> task,
+            SampleRange sample,
+            TableVisitor<?> visitor,
+            RunningJob job,
+            SearchStats stats,
+            Unreadable unreadable) {
+        this.task = task;
+        this.sample = sample;
+        this.visitor = visitor;
+        this.job = job;
+        this.stats = stats;
+        this.unreadable = unreadable;
+        // A search for one word costs as much as that for all.
+        this.partFilters =
+                task.partFilters().stream()
+                        .map(MatchingTraces::of)
+                        .filter(filter -> !filter.readsAllAttributes())
+                        .toList();
+    }
+
+    @Override
+    public boolean needsAttributes() {
+        return visitor.needsAttributes();
+    }
+
+    @Override
+    public ReadGate nextBatch() {
+        job.end();
+        job.begin(Purpose.FETCH, 0);
+        return job;
+    }
+
+    @Override
+    public IntPredicate wanted(TraceTable traces) {
+        long[] starts = traces.numbers(NumberField.TRACE_START);
+        long[] durations = traces.numbers(NumberField.TRACE_DURATION);
+        SearchRequest window =
+                new SearchRequest(task.startNanos(), task.endNanos(), 0, job::isCancelled);
+        return t ->
+                window.overlaps(starts[t], durations[t])
+                        && sample.contains(traces.traceId(t))
+                        && visitor.wants(traces.traceId(t), starts[t], durations[t]);
+    }
+
+    @Override
+    public void visit(JoinedTable all, long bytes) {
+        job.begin(Purpose.SCAN, bytes);
+        JoinedTable traces = all;
+        for (MatchingTraces filter : partFilters) {
+            traces = traces.whereAnyPart(filter.columns(traces), filter::find);
+        }
+        if (traces.traceCount() > 0 && (!traces.isRemote() || visitor.readAhead(traces))) {
+            visitor.visit(traces, stats);
+        } else {
+            stats.add(0, 0, all.bytesRead());
+        }
+    }
+
+    @Override
+    public void tooLarge(TraceId trace) {
+        unreadable.add(
+                "trace %s is too large to be assembled from its parts".formatted(trace.toHex()));
+    }
+}

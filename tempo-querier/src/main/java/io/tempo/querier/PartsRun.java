@@ -1,0 +1,177 @@
+package io.tempo.querier;
+
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.memory.Purpose;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.otlp.TraceCombiner;
+import io.tempo.core.otlp.TraceEncoder;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.RecentPart;
+import io.tempo.core.split.Place;
+import io.tempo.core.split.SplitFinder;
+import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.Task;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+
+/** One job that finds split traces, or gives a live-store's parts of them. For one thread. */
+final class PartsRun {
+    /** The limits of one answer with recent spans; the bytes are encoded ones. */
+    private static final int MAX_SPANS = 50_000;
+
+    private static final long MAX_BYTES = 8 << 20;
+
+    /** Reserved for the ids of a place that are in memory at a time: those of a row group. */
+    private static final long PLACE_BYTES = 256 << 10;
+
+    private static final int MAX_RESERVED_PLACES = 64;
+
+    private final long began = System.nanoTime();
+    private final RunningJob job;
+    private final Unreadable unreadable;
+
+    PartsRun(RunningJob job, Unreadable unreadable) {
+        this.job = job;
+        this.unreadable = unreadable;
+    }
+
+    JobResult findSplit(Task.FindSplit task, List<Place> places) {
+        long maxParts = Math.min(task.maxParts(), answerBytes() / TraceId.BYTES);
+        return result(new Answer.Ids(split(places, task.targets(), maxParts), Optional.empty()));
+    }
+
+    /** The split traces of each place; see {@link SplitFinder#find}. */
+    List<TraceIds> split(List<Place> places, int targets, long maxParts) {
+        try {
+            job.begin(Purpose.LOOKUP, PLACE_BYTES * Math.min(places.size(), MAX_RESERVED_PLACES));
+            SplitFinder.Found found = SplitFinder.find(places, targets, maxParts, job::isCancelled);
+            found.failures().forEach(unreadable::add);
+            if (found.isCut()) {
+                unreadable.add(Task.FindSplit.tooMany(maxParts));
+            }
+            return found.byPlace();
+        } catch (IOException interrupted) {
+            throw new CancellationException(interrupted.getMessage());
+        } finally {
+            job.end();
+        }
+    }
+
+    JobResult ofRecent(Task.OfParts<?> task, List<RecentPart> parts) {
+        job.begin(Purpose.LOOKUP, 0);
+        return result(
+                switch (task) {
+                    case Task.ListRecent list ->
+                            new Answer.Ids(
+                                    list.withIds() ? List.of(ids(parts)) : List.of(),
+                                    parts.stream()
+                                            .map(Place::of)
+                                            .map(Place::times)
+                                            .reduce(Bounds::union));
+                    case Task.ReadRecent read -> spans(parts, read.ids());
+                    case Task.FindSplit _ ->
+                            throw new IllegalArgumentException(
+                                    "only queriers search for split traces");
+                });
+    }
+
+    private TraceIds ids(List<RecentPart> parts) {
+        List<TraceIds> runs = new ArrayList<>();
+        long bytes = 0;
+        for (Place place : parts.stream().map(Place::of).toList()) {
+            try {
+                for (int run = 0; run < place.runs(); run++) {
+                    runs.add(place.ids(run));
+                    bytes += runs.getLast().memoryBytes();
+                    // The runs, their union, and the message.
+                    job.hold(3 * bytes);
+                }
+            } catch (IOException | UncheckedIOException e) {
+                unreadable.add(e);
+            }
+        }
+        TraceIds all = TraceIds.union(runs);
+        int fitting = (int) Math.min(all.size(), answerBytes() / TraceId.BYTES);
+        if (fitting == all.size()) {
+            return all;
+        }
+        unreadable.add(
+                "only %d ids of recent traces fit in a message between components; the other traces were judged part by part"
+                        .formatted(fitting));
+        return all.slice(0, fitting);
+    }
+
+    private Answer.Spans spans(List<RecentPart> parts, TraceIds ids) {
+        TracesData.Builder all = TracesData.newBuilder();
+        long spans = 0;
+        long bytes = 0;
+        for (RecentPart part : parts.reversed()) {
+            try {
+                List<TraceTable> tables = Place.of(part).parts(ids, job).orElseThrow();
+                spans += tables.stream().mapToLong(TraceTable::spanCount).sum();
+                if (spans > MAX_SPANS) {
+                    return tooMany();
+                }
+                for (SpanTable table : inMemory(part, tables, ids)) {
+                    TracesData some =
+                            TraceEncoder.toTrace(
+                                    table.columns(), table.layout().spans, 0, table.spanCount());
+                    bytes += some.getSerializedSize();
+                    if (bytes > Math.min(MAX_BYTES, answerBytes())) {
+                        return tooMany();
+                    }
+                    all.mergeFrom(some);
+                    job.hold(Answer.Spans.memoryBytes(bytes));
+                }
+            } catch (IOException | UncheckedIOException e) {
+                unreadable.add(e);
+            } finally {
+                job.end();
+            }
+        }
+        return new Answer.Spans(all.build(), Optional.empty(), false);
+    }
+
+    private List<SpanTable> inMemory(RecentPart part, List<TraceTable> tables, TraceIds ids)
+            throws IOException {
+        return switch (part) {
+            case LivePart _ -> tables.stream().map(SpanTable.class::cast).toList();
+            case BlockPart block ->
+                    block.reader().findTraces(ids, job).stream().map(SpanTable::new).toList();
+        };
+    }
+
+    private static Answer.Spans tooMany() {
+        return new Answer.Spans(
+                TracesData.getDefaultInstance(), Optional.of(TraceCombiner.BEGINNING), false);
+    }
+
+    /** A message also says what could not be read. */
+    private long answerBytes() {
+        return job.maxAnswerBytes() - job.maxAnswerBytes() / 8;
+    }
+
+    private JobResult result(Answer answer) {
+        return new JobResult(
+                answer,
+                JobWork.of(
+                        new SearchStats(),
+                        0,
+                        System.nanoTime() - began,
+                        unreadable.problems(),
+                        unreadable.gone()));
+    }
+}

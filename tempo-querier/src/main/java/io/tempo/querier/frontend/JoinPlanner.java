@@ -1,0 +1,128 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.split.Place;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.PlaceShare;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.Task;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Plans the jobs that judge split traces. A job has a range of the ids of one day, so that it reads
+ * a page once for all traces in it. Parts that are further apart than {@link Place#REACH} go to
+ * different jobs, whichever way they were found, so that a trace ranks the same on every page of a
+ * search.
+ */
+final class JoinPlanner {
+    private static final int TRACES_PER_JOB = 16_384;
+    private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
+
+    private final Task.OfTables<?> task;
+
+    /** By ascending start. */
+    private final List<PlaceShare> places;
+
+    private final Map<BatchKey, Batch> open = new LinkedHashMap<>();
+    private final List<PlannedJob> jobs = new ArrayList<>();
+
+    /** A trace has a second cluster if some of its parts are far from the first. */
+    private record BatchKey(long day, int cluster) {}
+
+    private static final class Batch {
+        final Map<Integer, TraceIds.Builder> byPlace = new TreeMap<>();
+        int traces;
+    }
+
+    private JoinPlanner(Task.OfTables<?> task, Collection<PlaceShare> shares) {
+        this.task = task;
+        this.places =
+                shares.stream()
+                        .sorted(
+                                Comparator.comparingLong((PlaceShare share) -> share.times().min())
+                                        .thenComparing(
+                                                share ->
+                                                        share.stored()
+                                                                .map(BlockMeta::blockId)
+                                                                .toString()))
+                        .toList();
+    }
+
+    /** The jobs for the traces of some shares, of which each place has one; newest first. */
+    static List<PlannedJob> plan(Task.OfTables<?> task, Collection<PlaceShare> shares) {
+        JoinPlanner planner = new JoinPlanner(task, shares);
+        TraceIds all = TraceIds.union(shares.stream().map(PlaceShare::traces).toList());
+        for (int from = 0; from < all.size(); from += TRACES_PER_JOB) {
+            planner.addRange(
+                    all.get(from), all.get(Math.min(all.size(), from + TRACES_PER_JOB) - 1));
+        }
+        planner.open.values().forEach(planner::close);
+        planner.jobs.sort(PlannedJob.NEWEST_FIRST);
+        return planner.jobs;
+    }
+
+    private void addRange(TraceId first, TraceId last) {
+        Map<TraceId, List<Integer>> holders = new TreeMap<>();
+        for (int place = 0; place < places.size(); place++) {
+            TraceIds ids = places.get(place).traces().between(first, last);
+            for (int i = 0; i < ids.size(); i++) {
+                holders.computeIfAbsent(ids.get(i), _ -> new ArrayList<>()).add(place);
+            }
+        }
+        holders.forEach(this::addTrace);
+    }
+
+    private void addTrace(TraceId id, List<Integer> holders) {
+        for (int from = 0, to = 0, cluster = 0; from < holders.size(); from = to) {
+            Bounds times = places.get(holders.get(to++)).times();
+            while (to < holders.size()
+                    && Place.areNear(times, places.get(holders.get(to)).times())) {
+                times = times.union(places.get(holders.get(to++)).times());
+            }
+            if (times.min() <= task.endNanos() && times.max() >= task.startNanos()) {
+                add(
+                        id,
+                        holders.subList(from, to),
+                        new BatchKey(times.max() / DAY_NANOS, cluster++));
+            }
+        }
+    }
+
+    private void add(TraceId id, List<Integer> holders, BatchKey key) {
+        Batch batch = open.computeIfAbsent(key, _ -> new Batch());
+        holders.forEach(
+                place -> batch.byPlace.computeIfAbsent(place, _ -> new TraceIds.Builder()).add(id));
+        if (++batch.traces == TRACES_PER_JOB) {
+            close(open.remove(key));
+        }
+    }
+
+    private void close(Batch batch) {
+        List<PlaceShare> shares = new ArrayList<>();
+        batch.byPlace.forEach((place, ids) -> shares.add(places.get(place).with(ids.build())));
+        jobs.add(jobOn(task, shares, PlaceShare.timesOf(shares)));
+    }
+
+    /** A job on some places, whose traces start within some times. */
+    static PlannedJob jobOn(Task<?> task, List<PlaceShare> shares, Bounds times) {
+        return new PlannedJob(
+                new Job(shares.getFirst().tenant(), task, new Scope.Shares(shares)),
+                Scope.Shares.NAME,
+                0,
+                times.min(),
+                times.max(),
+                0);
+    }
+}

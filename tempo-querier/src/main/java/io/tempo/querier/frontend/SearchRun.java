@@ -1,0 +1,223 @@
+package io.tempo.querier.frontend;
+
+import com.google.common.primitives.Ints;
+
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TopTraces;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.core.search.TracePosition;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SearchTask;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * One search, or one page of it. For the query's thread.
+ *
+ * <p>Most searches test single spans and want the newest traces. A trace then matches if a part
+ * does, and ranks no higher than that part. So they scan parts, and {@link WholeTraces} completes
+ * the few that come first. All other searches take the {@link SplitTraces} apart before they scan.
+ * If traces drop out or fall back once they are whole, the search goes on from where it stopped.
+ */
+final class SearchRun {
+    /** Each step looks for split traces in so many times as much data as the one before. */
+    private static final int GROWTH = 4;
+
+    /** A later round takes up to so many traces more than the limit. */
+    private static final int MAX_EXTRA_TRACES = 1024;
+
+    private final QuerySession session;
+    private final SearchTask asked;
+    private final SearchPage page;
+    private final PartialAnswers<SearchAnswer> partial;
+    private final WholeTraces wholeTraces;
+    private final TraceOrder order;
+    private final boolean scansParts;
+
+    /**
+     * The answer, and those of the traces that the page lists as shown that come before its end.
+     */
+    private final TopTraces answer;
+
+    private final int capacity;
+    private final Set<TraceId> judged = new HashSet<>();
+
+    SearchRun(
+            QuerySession session,
+            TraceLookup lookup,
+            SearchTask asked,
+            SearchPage page,
+            PartialAnswers<SearchAnswer> partial) {
+        this.session = session;
+        this.asked = asked;
+        this.page = page;
+        this.partial = partial;
+        this.wholeTraces = new WholeTraces(session, lookup, asked, page.after());
+        this.order = asked.order();
+        this.scansParts =
+                !asked.needsWholeTraces()
+                        && switch (order) {
+                            case RANDOM -> true;
+                            // The matching part of a trace on a later page may be newer than that
+                            // page.
+                            case NEWEST -> page.after().isEmpty();
+                            case LONGEST -> false;
+                        };
+        this.capacity = Ints.saturatedCast((long) asked.limits().traces() + page.shown().size());
+        this.answer = new TopTraces(order, capacity, () -> 0, Long.MAX_VALUE);
+    }
+
+    /** Runs the search; the answer says where the next page begins only if {@code isPaged}. */
+    SearchAnswer run(boolean isPaged) throws InterruptedException {
+        Optional<TracePosition> position = page.after();
+        long moment = Long.MAX_VALUE;
+        for (int extra = 0; ; extra = Math.min(MAX_EXTRA_TRACES, GROWTH * (extra + 1))) {
+            SearchTask task = asked.after(position, page.shown().size() + extra);
+            TopTraces round =
+                    new TopTraces(
+                            order, task.limits().traces(), answer::thresholdNanos, Long.MAX_VALUE);
+            SearchMerger merger = new SearchMerger(task, round, session.sources());
+            scan(task, merger, extra == 0 ? round : answer);
+            moment = Math.min(moment, merger.moment());
+            List<TopTraces.Kept> found = round.kept();
+            add(found, merger);
+            if (found.size() < task.limits().traces() || endsBy(positionOf(found.getLast()))) {
+                return finish(moment, isPaged);
+            }
+            position = Optional.of(positionOf(found.getLast()));
+        }
+    }
+
+    private void scan(SearchTask task, SearchMerger merger, TopTraces streamed)
+            throws InterruptedException {
+        List<PlannedJob> scans =
+                task.since() != 0
+                        ? session.arrivals(task)
+                        : session.newestFirst(
+                                task,
+                                session.select(task),
+                                session.config().search().targetBytesPerJob());
+        if (scansParts) {
+            runJobs(scans, merger, streamed);
+            return;
+        }
+        SplitTraces split =
+                new SplitTraces(session, task.since() == 0 ? task : task.among(arrived()));
+        long step = order == TraceOrder.NEWEST ? 1 : Integer.MAX_VALUE;
+        do {
+            List<PlannedJob> joins = split.findMore(Ints.saturatedCast(step), merger::needs);
+            Map<Boolean, List<PlannedJob>> ready =
+                    scans.stream().collect(Collectors.partitioningBy(split::areKnown));
+            runJobs(ready.get(true).stream().flatMap(split::without).toList(), merger, streamed);
+            // Afterwards, since most split traces then rank too low to be read.
+            runJobs(joins, merger, streamed);
+            scans = ready.get(false);
+            step *= GROWTH;
+        } while (!split.isComplete());
+    }
+
+    private Predicate<TraceId> arrived() {
+        return session.sources().stream()
+                .map(sources -> sources.since(asked.since()).traces())
+                .reduce(Predicate::or)
+                .orElseThrow();
+    }
+
+    private void runJobs(List<PlannedJob> jobs, SearchMerger merger, TopTraces streamed)
+            throws InterruptedException {
+        session.run(
+                jobs,
+                merger,
+                session.config().search().concurrentJobs(),
+                _ ->
+                        partial.changed(
+                                () ->
+                                        new SearchAnswer(
+                                                unshown(streamed.kept()),
+                                                session.work(),
+                                                0,
+                                                Optional.empty())));
+    }
+
+    /**
+     * Adds traces to the answer, unless a look at all their parts shows that they do not belong
+     * there.
+     */
+    private void add(List<TopTraces.Kept> found, SearchMerger merger) throws InterruptedException {
+        List<TopTraces.Kept> fresh =
+                found.stream().filter(trace -> judged.add(trace.best().traceId())).toList();
+        // A part may have reached a live-store after the split traces were found.
+        List<TopTraces.Kept> doubtful =
+                fresh.stream()
+                        .filter(
+                                trace ->
+                                        scansParts
+                                                || page.after().isPresent()
+                                                || merger.isOfLiveStore(trace.best().traceId()))
+                        .toList();
+        Map<TraceId, List<TraceMatch>> whole = wholeTraces.of(doubtful, !scansParts);
+        for (TopTraces.Kept trace : fresh) {
+            List<TraceMatch> matches = whole.get(trace.best().traceId());
+            // With a filter on single spans, only a trace that could not be read has no match.
+            if (matches == null || (matches.isEmpty() && !asked.needsWholeTraces())) {
+                matches = Stream.of(trace.best(), trace.merged()).distinct().toList();
+            } else if (matches.stream().anyMatch(this::isOnEarlierPage)) {
+                continue;
+            }
+            matches.forEach(answer::add);
+        }
+        session.hold(answer.memoryBytes());
+    }
+
+    private boolean isOnEarlierPage(TraceMatch match) {
+        return page.after().filter(end -> !order.isAfter(TracePosition.of(match), end)).isPresent();
+    }
+
+    /** Whether no trace after a position can enter the answer. */
+    private boolean endsBy(TracePosition position) {
+        return answer.size() == capacity
+                && (order == TraceOrder.RANDOM
+                        || !order.isAfter(positionOf(answer.kept().getLast()), position));
+    }
+
+    private static TracePosition positionOf(TopTraces.Kept trace) {
+        return TracePosition.of(trace.best());
+    }
+
+    private List<TraceMatch> unshown(List<TopTraces.Kept> found) {
+        return found.stream()
+                .map(TopTraces.Kept::merged)
+                .filter(trace -> !page.hasShown(trace.traceId()))
+                .limit(asked.limits().traces())
+                .sorted(order.comparator())
+                .toList();
+    }
+
+    private SearchAnswer finish(long moment, boolean isPaged) {
+        List<TopTraces.Kept> found = answer.kept();
+        List<TraceMatch> traces = unshown(found);
+        Set<TraceId> ids = traces.stream().map(TraceMatch::traceId).collect(Collectors.toSet());
+        List<TracePosition> done =
+                found.stream()
+                        .map(SearchRun::positionOf)
+                        .takeWhile(
+                                trace ->
+                                        ids.contains(trace.traceId())
+                                                || page.hasShown(trace.traceId()))
+                        .toList();
+        boolean hasNext = isPaged && (found.size() == capacity || done.size() < found.size());
+        return new SearchAnswer(
+                traces,
+                session.work(),
+                moment,
+                hasNext ? Optional.of(page.next(order, done, traces)) : Optional.empty());
+    }
+}

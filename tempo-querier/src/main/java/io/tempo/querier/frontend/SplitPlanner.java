@@ -1,0 +1,177 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.search.Conditions;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.core.search.TracePosition;
+import io.tempo.core.split.Place;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.PlaceShare;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.Task;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Plans the jobs that find the split traces of a query. Every trace that matters has a part in a
+ * <em>target</em>: a place at the query's time, or one that the indexes leave for one of its
+ * filters. A job compares the targets of some hours with the places near them.
+ */
+final class SplitPlanner {
+    /** A job has the targets of the longest of these periods that is within its limits. */
+    private static final List<Duration> PERIODS =
+            List.of(Duration.ofDays(1), Duration.ofHours(6), Duration.ofHours(1));
+
+    private static final long TRACES_PER_JOB = 500_000;
+    private static final int TARGETS_PER_JOB = 256;
+
+    /** Each costs a round of index reads. */
+    private static final int MAX_FILTERS = 3;
+
+    private final QuerySession session;
+    private final Task.OfTables<?> task;
+    private final List<PlaceShare> places = new ArrayList<>();
+    private final List<PlannedJob> jobs = new ArrayList<>();
+
+    private SplitPlanner(QuerySession session, Task.OfTables<?> task) {
+        this.session = session;
+        this.task = task;
+    }
+
+    /** The jobs, newest first. */
+    static List<PlannedJob> plan(QuerySession session, Task.OfTables<?> task)
+            throws InterruptedException {
+        SplitPlanner planner = new SplitPlanner(session, task);
+        planner.listPlaces();
+        planner.addJobs(planner.targets(), PERIODS);
+        planner.jobs.sort(PlannedJob.NEWEST_FIRST);
+        return planner.jobs;
+    }
+
+    private void listPlaces() throws InterruptedException {
+        Task.ListRecent times = new Task.ListRecent(false);
+        List<PlannedJob> questions = new ArrayList<>();
+        for (Sources sources : session.sources()) {
+            TenantId tenant = sources.tenant();
+            sources.blocks().forEach(block -> places.add(PlaceShare.of(tenant, block)));
+            sources.recent().forEach(part -> places.add(PlaceShare.of(tenant, part)));
+            sources.partitions().forEach(some -> questions.add(PlannedJob.of(some, tenant, times)));
+        }
+        if (places.size() + questions.size() > 1) {
+            session.runInOrder(
+                    questions,
+                    (asked, result) ->
+                            times.answerOf(result)
+                                    .times()
+                                    .ifPresent(known -> addPartitions(asked.job(), known)));
+        }
+    }
+
+    private void addPartitions(Job asked, Bounds times) {
+        places.add(new PlaceShare(asked.tenant(), asked.scope(), times, TraceIds.NONE));
+    }
+
+    /** The smallest set of targets. Also drops the places that are too far away to matter. */
+    private List<PlaceShare> targets() throws InterruptedException {
+        long end = endNanos();
+        List<PlaceShare> targets =
+                where(
+                        place ->
+                                place.times().min() <= end
+                                        && place.times().max() >= task.startNanos());
+        if (targets.isEmpty()) {
+            return targets;
+        }
+        Bounds times = PlaceShare.timesOf(targets);
+        places.removeIf(place -> !Place.areNear(place.times(), times));
+        if (task instanceof SearchTask search && search.since() != 0) {
+            return where(place -> place.stored().isEmpty());
+        }
+        List<BlockMeta> blocks = places.stream().flatMap(place -> place.stored().stream()).toList();
+        for (Condition condition : conditions()) {
+            Predicate<BlockMeta> passes = session.selector().mayMeet(blocks, condition);
+            List<PlaceShare> left = where(place -> place.stored().map(passes::test).orElse(true));
+            targets = left.size() < targets.size() ? left : targets;
+        }
+        return targets;
+    }
+
+    private List<Condition> conditions() {
+        return !task.usesIndex() || places.size() < 2
+                ? List.of()
+                : task.partFilters().stream()
+                        .map(Conditions::of)
+                        .filter(condition -> !condition.equals(Condition.ALWAYS))
+                        .limit(MAX_FILTERS)
+                        .toList();
+    }
+
+    /** Each trace that matters has a part between the start of the window and this time. */
+    private long endNanos() {
+        if (!(task instanceof SearchTask search)) {
+            return task.endNanos();
+        }
+        long end =
+                search.after()
+                        .filter(_ -> search.order() == TraceOrder.NEWEST)
+                        .map(TracePosition::startNanos)
+                        .filter(start -> start >= 0 && start < task.endNanos())
+                        .orElse(task.endNanos());
+        // A search also finds a trace if its window lies between two parts.
+        return Math.max(end, task.startNanos() + Place.REACH.toNanos());
+    }
+
+    private List<PlaceShare> where(Predicate<PlaceShare> wanted) {
+        return places.stream().filter(wanted).toList();
+    }
+
+    /** Periods are aligned, so that a query whose window moves finds most jobs in the cache. */
+    private void addJobs(List<PlaceShare> targets, List<Duration> periods) {
+        long nanos = periods.getFirst().toNanos();
+        for (List<PlaceShare> some :
+                targets.stream()
+                        .collect(Collectors.groupingBy(place -> place.times().max() / nanos))
+                        .values()) {
+            long traces =
+                    some.stream()
+                            .flatMap(place -> place.stored().stream())
+                            .mapToLong(BlockMeta::totalObjects)
+                            .sum();
+            if (periods.size() > 1 && (traces > TRACES_PER_JOB || some.size() > TARGETS_PER_JOB)) {
+                addJobs(some, periods.subList(1, periods.size()));
+            } else {
+                addJob(some);
+            }
+        }
+    }
+
+    private void addJob(List<PlaceShare> targets) {
+        Map<Object, PlaceShare> compared = new LinkedHashMap<>();
+        targets.forEach(target -> compared.put(target.key(), target));
+        Bounds times = PlaceShare.timesOf(targets);
+        List<PlaceShare> near = where(place -> Place.areNear(place.times(), times));
+        for (PlaceShare place : near) {
+            if (targets.stream().anyMatch(target -> Place.areNear(target.times(), place.times()))) {
+                compared.putIfAbsent(place.key(), place);
+            }
+        }
+        if (compared.size() > 1) {
+            jobs.add(
+                    JoinPlanner.jobOn(
+                            new Task.FindSplit(targets.size(), SplitTraces.MAX_PARTS),
+                            List.copyOf(compared.values()),
+                            times));
+        }
+    }
+}

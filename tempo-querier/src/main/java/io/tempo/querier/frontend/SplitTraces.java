@@ -1,0 +1,162 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.PlaceShare;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SampleRange;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceSubset;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The split traces of a query that judges whole traces. Scans of places leave them out, and further
+ * jobs join them. They are found newest first, so a search that ends early compares few places. For
+ * the query's thread.
+ */
+final class SplitTraces {
+    /** A query whose split traces have more parts is partial. */
+    static final int MAX_PARTS = 1_000_000;
+
+    /** An id is in the scan of its place and in a job that joins it. */
+    private static final long PART_BYTES = 2L * TraceId.BYTES;
+
+    private final QuerySession session;
+    private final Task.OfTables<?> task;
+    private final Deque<PlannedJob> pending;
+
+    /** The keys of the targets of pending jobs. */
+    private final Set<Object> unknown = new HashSet<>();
+
+    private final Map<Object, PlaceShare> found = new LinkedHashMap<>();
+    private long parts;
+
+    SplitTraces(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
+        this.session = session;
+        this.task = task;
+        this.pending = new ArrayDeque<>(SplitPlanner.plan(session, task));
+        pending.forEach(job -> targetsOf(job).forEach(unknown::add));
+    }
+
+    private static List<PlaceShare> placesOf(PlannedJob find) {
+        return ((Scope.Shares) find.job().scope()).shares();
+    }
+
+    private static Stream<Object> targetsOf(PlannedJob find) {
+        return placesOf(find).stream()
+                .limit(((Task.FindSplit) find.job().task()).targets())
+                .map(PlaceShare::key);
+    }
+
+    boolean isComplete() {
+        return pending.isEmpty();
+    }
+
+    /** Finds all split traces; returns the jobs that judge them. */
+    List<PlannedJob> findAll() throws InterruptedException {
+        return findMore(Integer.MAX_VALUE, _ -> true);
+    }
+
+    /**
+     * Runs so many more jobs that find split traces; returns the jobs that judge these.
+     *
+     * @param needed whether traces of a job's time can still change the answer
+     */
+    List<PlannedJob> findMore(int count, Predicate<PlannedJob> needed) throws InterruptedException {
+        List<PlannedJob> jobs = new ArrayList<>();
+        while (jobs.size() < count && !pending.isEmpty()) {
+            PlannedJob job = pending.remove();
+            targetsOf(job).forEach(unknown::remove);
+            if (needed.test(job)) {
+                jobs.add(job);
+            }
+        }
+        Map<Object, PlaceShare> fresh = new LinkedHashMap<>();
+        session.runInOrder(
+                jobs,
+                (job, result) ->
+                        add(placesOf(job), ((Answer.Ids) result.answer()).byPlace(), fresh));
+        return JoinPlanner.plan(task, fresh.values());
+    }
+
+    private void add(
+            List<PlaceShare> places, List<TraceIds> traces, Map<Object, PlaceShare> fresh) {
+        long more = traces.stream().mapToLong(TraceIds::size).sum();
+        if (parts > 0 && more > 0 && parts + more > MAX_PARTS) {
+            session.lacks(Task.FindSplit.tooMany(MAX_PARTS));
+            return;
+        }
+        session.holdPlan(PART_BYTES * (parts + more));
+        for (int i = 0; i < traces.size(); i++) {
+            Object key = places.get(i).key();
+            TraceIds known = tracesOf(key);
+            PlaceShare added = places.get(i).with(traces.get(i).filter(id -> !known.contains(id)));
+            if (!added.traces().isEmpty()) {
+                found.merge(key, added, SplitTraces::union);
+                fresh.merge(key, added, SplitTraces::union);
+                parts += added.traces().size();
+            }
+        }
+    }
+
+    private static PlaceShare union(PlaceShare a, PlaceShare b) {
+        return a.with(a.traces().union(b.traces()));
+    }
+
+    private TraceIds tracesOf(Object place) {
+        return found.containsKey(place) ? found.get(place).traces() : TraceIds.NONE;
+    }
+
+    /** The stored blocks that have parts of the traces found so far. */
+    List<BlockMeta> blocks() {
+        return found.values().stream().flatMap(share -> share.stored().stream()).toList();
+    }
+
+    /** Whether the split traces of a scan's places are known. */
+    boolean areKnown(PlannedJob scan) {
+        return keysOf(scan).noneMatch(unknown::contains);
+    }
+
+    /** A scan without the split traces; blocks that have some get a job each. */
+    Stream<PlannedJob> without(PlannedJob scan) {
+        List<TraceIds> split = keysOf(scan).filter(found::containsKey).map(this::tracesOf).toList();
+        if (scan.job().scope() instanceof Scope.Places && !split.isEmpty()) {
+            return scan.byBlock().stream().flatMap(this::without);
+        }
+        boolean isRemote = scan.job().scope() instanceof Scope.Partitions;
+        return Stream.of(
+                scan.with(new TraceSubset(TraceIds.union(split), isRemote, SampleRange.ALL)));
+    }
+
+    private Stream<Object> keysOf(PlannedJob scan) {
+        TenantId tenant = scan.job().tenant();
+        if (!(scan.job().scope() instanceof Scope.Partitions all)) {
+            return scan.byBlock().stream().map(one -> PlaceShare.keyOf(tenant, one.job().scope()));
+        }
+        // Partitions that have moved are several places.
+        return Stream.concat(
+                        found.values().stream(),
+                        pending.stream().flatMap(job -> placesOf(job).stream()))
+                .filter(
+                        share ->
+                                share.tenant().equals(tenant)
+                                        && share.place() instanceof Scope.Partitions some
+                                        && all.numbers().containsAll(some.numbers()))
+                .map(PlaceShare::key)
+                .distinct();
+    }
+}

@@ -1,0 +1,72 @@
+package io.tempo.querier.job;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.RecentPart;
+import io.tempo.core.split.Place;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A place, and the split traces of which it has a part.
+ *
+ * @param place a whole block, spans in memory, or partitions of the span log
+ * @param times of its spans, in unix nanoseconds
+ */
+public record PlaceShare(TenantId tenant, Scope place, Bounds times, TraceIds traces) {
+    public static PlaceShare of(TenantId tenant, BlockMeta block) {
+        return new PlaceShare(
+                tenant,
+                new Scope.StoredBlock(block, 0, Integer.MAX_VALUE),
+                Place.timesOf(block),
+                TraceIds.NONE);
+    }
+
+    public static PlaceShare of(TenantId tenant, RecentPart part) {
+        Scope place =
+                switch (part) {
+                    case LivePart live -> new Scope.Live(live);
+                    case BlockPart block -> new Scope.LocalBlock(block, 0, block.rowGroupCount());
+                };
+        return new PlaceShare(
+                tenant, place, new Bounds(part.startNanos(), part.endNanos()), TraceIds.NONE);
+    }
+
+    public PlaceShare with(TraceIds some) {
+        return new PlaceShare(tenant, place, times, some);
+    }
+
+    /** The block, if it is in object storage. */
+    public Optional<BlockMeta> stored() {
+        return place instanceof Scope.StoredBlock block
+                ? Optional.of(block.meta())
+                : Optional.empty();
+    }
+
+    /** Equal for all shares of a place. */
+    public Object key() {
+        return keyOf(tenant, place);
+    }
+
+    /** The {@link #key} of the place of which a scope has some or all. */
+    public static Object keyOf(TenantId tenant, Scope scope) {
+        return List.of(
+                tenant,
+                switch (scope) {
+                    case Scope.StoredBlock stored -> stored.meta().blockId();
+                    case Scope.LocalBlock local -> local.part().blockId();
+                    case Scope.Partitions partitions -> partitions.numbers();
+                    case Scope.Live _, Scope.Places _, Scope.Shares _ -> scope;
+                });
+    }
+
+    /** The times of all of some places, at least one. */
+    public static Bounds timesOf(List<PlaceShare> places) {
+        return places.stream().map(PlaceShare::times).reduce(Bounds::union).orElseThrow();
+    }
+}

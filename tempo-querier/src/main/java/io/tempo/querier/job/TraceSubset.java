@@ -1,0 +1,18 @@
+package io.tempo.querier.job;
+
+import io.tempo.core.model.TraceIds;
+
+/**
+ * Which traces of its scope a scan judges.
+ *
+ * @param without split traces, which another job judges as a whole
+ * @param joinsRecent whether a live-store joins the parts that it has of any other trace
+ */
+public record TraceSubset(TraceIds without, boolean joinsRecent, SampleRange sample) {
+    /** Each part of each trace. */
+    public static final TraceSubset ALL = new TraceSubset(TraceIds.NONE, false, SampleRange.ALL);
+
+    public TraceSubset within(SampleRange range) {
+        return new TraceSubset(without, joinsRecent, range);
+    }
+}

@@ -1,0 +1,69 @@
+package io.tempo.querier.job;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.util.Arrays;
+import java.util.Random;
+import java.util.stream.IntStream;
+
+class SampleRangeTest {
+    private static final int TRACES = 40_000;
+    private static final SampleRange TENTH = new SampleRange(0, 0.1);
+    private final Random random = new Random(1);
+
+    /** The low half numbers the traces in the order of their time. */
+    private TraceId id(String kind, int number) {
+        long high =
+                switch (kind) {
+                    case "random" -> random.nextLong();
+                    case "positive" -> random.nextLong() >>> 1;
+                    case "time" -> (1_800_000_000L + number / 10) << 32 | random.nextInt(1 << 30);
+                    default -> 0;
+                };
+        return new TraceId(high, number);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "random, random",
+        "positive, positive",
+        "time, time",
+        "short, short",
+        "random, time",
+        "random, short"
+    })
+    void eachSenderAndEachTimeHasItsShare(String even, String odd) {
+        TraceIds ids =
+                TraceIds.of(
+                        IntStream.range(0, TRACES)
+                                .mapToObj(n -> id(n % 2 == 0 ? even : odd, n))
+                                .toList());
+        int[] counts = new int[4];
+        for (int row : TENTH.rows(ids, TRACES)) {
+            int number = (int) ids.get(row).low();
+            counts[number % 2 + (number < TRACES / 2 ? 0 : 2)]++;
+        }
+
+        assertThat(Arrays.stream(counts)).allMatch(count -> Math.abs(count - TRACES / 40) < 120);
+        assertThat(new SampleRange(0.1, 1).rows(ids, TRACES))
+                .hasSize(TRACES - Arrays.stream(counts).sum());
+    }
+
+    @Test
+    void randomIdsGiveNeighbouringRows() {
+        int[] rows =
+                TENTH.rows(
+                        TraceIds.of(
+                                IntStream.range(0, TRACES).mapToObj(n -> id("random", n)).toList()),
+                        TRACES);
+
+        assertThat(rows[rows.length - 1] - rows[0] + 1).isEqualTo(rows.length);
+    }
+}
