@@ -233,6 +233,7 @@ class ArchitectureTest {
                                                 resideInAnyPackage(
                                                         "io.tempo.core.parquet..",
                                                         "io.tempo.core.columns",
+                                                        "io.tempo.core.regex",
                                                         "io.tempo.core.model"))))
                 .check(MainClasses.ALL);
     }

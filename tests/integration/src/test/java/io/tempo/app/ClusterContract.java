@@ -91,8 +91,31 @@ abstract class ClusterContract {
                 TempoClient client = blocks.client()) {
             awaitGoldenTraces(client);
             askGoldenSet(client);
+            askGoldenSet(frontend);
+            aTraceIsJudgedWholeAcrossBlocksAndRecentData(client);
         }
-        askGoldenSet(frontend);
+    }
+
+    private void aTraceIsJudgedWholeAcrossBlocksAndRecentData(TempoClient blocks) throws Exception {
+        String request =
+                """
+                {"resourceSpans": [{"scopeSpans": [{"spans": [{
+                  "traceId": "000000000000000000000000000051e7", "spanId": "%016x", "name": "part",
+                  "startTimeUnixNano": "%2$d000000000", "endTimeUnixNano": "%2$d000000001"}]}]}]}
+                """;
+        long second = Golden.WINDOW_START_SECONDS + 1;
+        String withCount =
+                "/api/search?start=%d&end=%d&q=".formatted(second - 1, second + 1)
+                        + TestTempo.encode("{ name = `part` } | count() =");
+        sendGolden(request.formatted(1, second).getBytes(UTF_8));
+        Eventually.passes(
+                "the first part is in a block",
+                () -> assertThat(blocks.json(withCount + 1).path("traces")).hasSize(1));
+        sendGolden(request.formatted(2, second).getBytes(UTF_8));
+        Eventually.passes(
+                "both parts are counted",
+                () -> assertThat(frontend.json(withCount + 2).path("traces")).hasSize(1));
+        assertThat(frontend.json(withCount + 1).path("traces")).isEmpty();
     }
 
     /** A trace is found as soon as it has arrived, though it is older than all others. */

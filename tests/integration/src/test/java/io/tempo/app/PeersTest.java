@@ -146,6 +146,21 @@ class PeersTest {
     }
 
     @Test
+    void aTraceIsJudgedWholeAcrossInstancesAndBlocks() throws Exception {
+        start(1, "local", "");
+        send(0, side(false));
+        start(1, "local", "");
+        send(1, side(true));
+        for (int left = 2; left > 0; left--) {
+            TempoClient client = clients.getLast();
+            assertThat(client.count("{ kind = client } > { kind = server }")).isEqualTo(TRACES);
+            assertThat(client.search("{ } | count() = 2").path("traces")).hasSize(TRACES);
+            assertThat(client.search("{ } | count() = 1").path("traces")).isEmpty();
+            stop(0);
+        }
+    }
+
+    @Test
     void bothSidesOfACallMeetInOneInstance() throws Exception {
         start(
                 3,

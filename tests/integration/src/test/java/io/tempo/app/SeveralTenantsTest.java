@@ -112,7 +112,8 @@ class SeveralTenantsTest {
         // However they are written: sorted, and each once.
         JsonNode all = client.search("{}", as("red|blue|red|green"));
         assertThat(texts(all.path("traces"), "traceID")).containsExactly("11", "12", "13", "5a5a");
-        assertThat(all.path("metrics").path("inspectedSpans").asLong()).isEqualTo(6);
+        // The three spans of the shared trace are read again, together.
+        assertThat(all.path("metrics").path("inspectedSpans").asLong()).isEqualTo(6 + 3);
     }
 
     @Test
