@@ -51,11 +51,9 @@ final class AllInOne implements Composition {
                         config.storage().trace().block(),
                         shell.memory().bytes(MemoryShare.LIVE_COLUMNS));
         LiveStore.Backend backend = new LiveStore.Backend(store, blocks);
-        RecentRequests requests =
-                new RecentRequests(
-                        settings.memoryLimitBytes() / REQUESTS_ONE_IN,
-                        System::nanoTime,
-                        shell.metrics());
+        long requestBytes = settings.memoryLimitBytes() / REQUESTS_ONE_IN;
+        RecentRequests requests = new RecentRequests(requestBytes, System::nanoTime, shell.metrics());
+        shell.memory().pool().count("recent_requests", () -> requestBytes);
         RecentParts recent =
                 peers
                         ? new PeerParts(shell, settings, backend, poller, requests)

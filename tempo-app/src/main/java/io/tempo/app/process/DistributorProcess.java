@@ -18,6 +18,7 @@ final class DistributorProcess implements Composition {
     @Override
     public void start(Shell shell) throws IOException {
         KafkaSpanSink sink = new KafkaSpanSink(shell.config().ingest().kafka(), shell.metrics());
+        shell.memory().pool().count("kafka_buffer", sink::bufferedBytes);
         shell.intake("span-log", sink, () -> Optional.ofNullable(sink.unreadyReason()));
         shell.page(shell.partitionPages().written(sink));
         intake = new Intake(shell);

@@ -1,5 +1,7 @@
 package io.tempo.app.process;
 
+import com.google.common.base.Suppliers;
+
 import io.tempo.core.config.StorageConfig;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.blocks.BlockList;
@@ -12,6 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** The blocks of object storage, as a process sees them. */
 final class StoredBlocks {
@@ -67,6 +70,8 @@ final class StoredBlocks {
                         tenant -> builds.getAsBoolean(),
                         shell.clock(),
                         shell.metrics());
+        Supplier<Long> bytes = Suppliers.memoizeWithExpiration(blocks::memoryBytes, Duration.ofSeconds(10));
+        shell.memory().pool().count("block_list", bytes::get);
         shell.onStart("reading the list of blocks", poller::start);
         PeriodicTask ownFolders =
                 new PeriodicTask(

@@ -62,7 +62,8 @@ public final class HeapBreaker {
     public void check(long nowMillis) {
         checkStall(nowMillis);
         if (!pool.isHeapFull()) {
-            if (isFull()) {
+            // What a concurrent collector has left may include garbage.
+            if (isFull() && isFullAfterCollection()) {
                 trip(nowMillis);
             }
         } else if (!isFull()) {
@@ -70,11 +71,11 @@ public final class HeapBreaker {
         } else if (nowMillis >= collectAtMillis && pool.queries().hasQueries()) {
             // Waiting scans allocate nothing, so no collection would show that there is room again.
             long before = heap.pausedMillis();
-            heap.collect();
+            boolean full = isFullAfterCollection();
             long pause = heap.pausedMillis() - before;
             collectAtMillis =
                     nowMillis + pause + Math.max(RELEASE_MILLIS, COLLECTION_SPACING * pause);
-            if (isFull()) {
+            if (full) {
                 pool.queries().endLargest();
             }
         }
@@ -82,6 +83,11 @@ public final class HeapBreaker {
 
     private boolean isFull() {
         return heap.oldLiveBytes() > FULL * heap.oldCapacityBytes();
+    }
+
+    private boolean isFullAfterCollection() {
+        heap.collect();
+        return isFull();
     }
 
     private void trip(long nowMillis) {

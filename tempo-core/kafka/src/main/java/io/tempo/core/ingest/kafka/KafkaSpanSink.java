@@ -86,6 +86,11 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
         return connection.unreadyReason();
     }
 
+    /** Bytes of records that wait for the brokers. */
+    public long bufferedBytes() {
+        return bufferedBytes.get();
+    }
+
     /** How many partitions the topic has; empty while no broker has been reached. */
     public OptionalInt partitions() {
         KafkaConnection.Link link = connection.link();

@@ -29,6 +29,9 @@ import java.util.function.Consumer;
  */
 public final class BlockList {
 
+    private static final long META_BYTES = 300;
+    private static final long REPLACED_ID_BYTES = 22;
+
     /**
      * A poll may see less than the one before: one that reads the index that another process has
      * written, after one that has listed the blocks itself.
@@ -99,6 +102,18 @@ public final class BlockList {
     /** The blocks of a tenant. */
     public TenantBlocks blocks(TenantId tenant) {
         return tenants.getOrDefault(tenant, State.NONE).blocks;
+    }
+
+    /** Heap bytes of the list, roughly; visits every live block. */
+    public long memoryBytes() {
+        long bytes = 0;
+        for (State state : tenants.values()) {
+            bytes += META_BYTES * state.blocks.compacted().size();
+            for (BlockMeta meta : state.blocks.live()) {
+                bytes += META_BYTES + REPLACED_ID_BYTES * meta.replaces().size();
+            }
+        }
+        return bytes;
     }
 
     /** The blocks of a tenant, and what may be missing among them. */
