@@ -20,7 +20,6 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.parquet.ReadGate;
-import io.tempo.core.tempopb.ServiceStats;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
