@@ -18,6 +18,7 @@ import io.tempo.core.traceql.TraceQl;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -61,7 +62,6 @@ public final class Alternatives {
 
     private static final Pattern NUMBER = Pattern.compile("-?\\d{1,19}(\\.\\d{1,19})?");
     private static final Pattern SQL_LITERAL = Pattern.compile("'[^']*+'|\\b\\d[\\d.]*+\\b");
-    private static final Pattern REGEX_SYNTAX = Pattern.compile("[.*+?^${}()|\\[\\]\\\\]");
 
     private final KnownAttributes known;
     private final List<FieldExpression> conditions = new ArrayList<>();
@@ -120,7 +120,7 @@ public final class Alternatives {
 
     private void knownAttributes(FieldExpression condition) {
         FieldExpression left =
-                switch (condition) {
+                switch (firstComparison(condition)) {
                     case BinaryOperation comparison when comparison.right() instanceof Literal ->
                             comparison.left();
                     case Exists exists -> exists.operand();
@@ -134,11 +134,30 @@ public final class Alternatives {
                 "No span of this time has the attribute %s."
                         .formatted(field.startsWith(".") ? attribute.name() : field));
         String text = QueryText.condition(condition);
-        if (text.startsWith(field)) {
-            for (String similar : known.similarTo(attribute.name())) {
-                replace(condition, similar + text.substring(field.length()), Kind.KNOWN_ATTRIBUTE);
+        for (String similar : known.similarTo(attribute.name())) {
+            String renamed =
+                    text.replaceAll(
+                            "(?<=^|\\(|\\|\\| )" + Pattern.quote(field + " "),
+                            Matcher.quoteReplacement(similar + " "));
+            if (!renamed.equals(text)) {
+                replace(condition, renamed, Kind.KNOWN_ATTRIBUTE);
             }
         }
+    }
+
+    /** A typed number is compared twice with its field: as a number, or else as a text. */
+    private static FieldExpression firstComparison(FieldExpression condition) {
+        return condition
+                                instanceof
+                                BinaryOperation(
+                                        var operator,
+                                        BinaryOperation first,
+                                        BinaryOperation second,
+                                        _)
+                        && operator == Operator.OR
+                        && first.left().text().equals(second.left().text())
+                ? first
+                : condition;
     }
 
     private void similarValues(FieldExpression condition) {
@@ -148,7 +167,7 @@ public final class Alternatives {
             if (!statement.equals(words.words().source())) {
                 replace(condition, QueryText.words(statement.strip()), Kind.SIMILAR_VALUE);
             }
-        } else if (condition
+        } else if (firstComparison(condition)
                 instanceof BinaryOperation(var operator, Field field, Literal value, _)) {
             similarComparison(field, operator, value)
                     .ifPresent(similar -> replace(condition, similar, Kind.SIMILAR_VALUE));
@@ -175,7 +194,7 @@ public final class Alternatives {
                 && !value.matches("(\\(\\?i\\))?\\.\\*.*\\.\\*")) {
             pattern = ".*" + (value.contains("|") ? "(" + value + ")" : value) + ".*";
         } else if (isString && operator == Operator.EQUAL && !value.isEmpty()) {
-            pattern = "(?i).*" + REGEX_SYNTAX.matcher(value).replaceAll("\\\\$0") + ".*";
+            pattern = "(?i).*" + QueryText.wildcardRegex(value) + ".*";
         }
         return Optional.ofNullable(pattern).map(p -> field.text() + " =~ " + QueryText.string(p));
     }

@@ -9,13 +9,18 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Corrects common mistakes in the filters of a query: a missing scope, quote or unit, and ==. */
+/** Corrects common mistakes in a query: a missing scope, quote or unit; ==, AND and OR. */
 public final class QueryCorrection {
 
-    /** A comparison, a brace, or a string that is skipped. */
+    /** A comparison, a brace, a string that is skipped, or a logical operator as a word. */
     private static final Pattern PART =
             Pattern.compile(
-                    KEY_AND_OPERATOR + "(" + STRING + "|'[^']*+'|[^\\s(){}&|]++)|[{}]|" + STRING);
+                    KEY_AND_OPERATOR
+                            + "("
+                            + STRING
+                            + "|'[^']*+'|[^\\s(){}&|]++)|[{}]|"
+                            + STRING
+                            + "|(?<=[\\s)])(?i:and|or)(?=[\\s(])");
 
     private QueryCorrection() {}
 
@@ -37,6 +42,8 @@ public final class QueryCorrection {
             String text = part.group();
             if (text.equals("{") || text.equals("}")) {
                 inFilter = text.equals("{");
+            } else if (!isValid && text.matches("(?i)and|or")) {
+                text = text.equalsIgnoreCase("or") ? "||" : "&&";
             } else if (inFilter && part.group(1) != null) {
                 TypedComparison comparison = TypedComparison.of(part);
                 if (comparison.lacksUnit() || !(isValid || TraceQl.isValid("{" + text + "}"))) {

@@ -7,14 +7,23 @@ import io.tempo.core.traceql.FieldExpression.BinaryOperation;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.Words;
+import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Static;
 
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** Writes parts of queries as a person would, with fewer parentheses than their canonical text. */
 final class QueryText {
 
+    private static final Pattern REGEX_SYNTAX = Pattern.compile("[.+?^${}()|\\[\\]\\\\]");
+
     private QueryText() {}
+
+    /** The regular expression for a text in which a star stands for any characters. */
+    static String wildcardRegex(String text) {
+        return REGEX_SYNTAX.matcher(text).replaceAll("\\\\$0").replace("*", ".*");
+    }
 
     static String filter(List<String> conditions) {
         return conditions.isEmpty() ? "{ }" : "{ " + String.join(" && ", conditions) + " }";
@@ -40,6 +49,11 @@ final class QueryText {
             case BinaryOperation(var operator, Field field, Literal literal, _)
                     when !operator.isLogical() ->
                     field.text() + " " + operator.symbol() + " " + literal(literal);
+            case BinaryOperation or
+                    when or.operator() == Operator.OR
+                            && !(or.left() instanceof BinaryOperation left
+                                    && left.operator().isLogical()) ->
+                    "(" + condition(or.left()) + " || " + condition(or.right()) + ")";
             case BinaryOperation other -> "(" + other.text() + ")";
             default -> condition.text();
         };

@@ -77,8 +77,29 @@ record TypedComparison(String key, String operator, String value) {
 
     private Optional<String> on(String fieldText) {
         return parseField(fieldText)
-                .map(field -> fieldText + " " + operator + " " + literal(field))
+                .map(field -> comparison(fieldText, field))
                 .filter(condition -> TraceQl.isValid(QueryText.filter(List.of(condition))));
+    }
+
+    /** Without quotes, a star stands for any text, and a number or boolean also for its text. */
+    private String comparison(String fieldText, Field field) {
+        String literal = literal(field);
+        String plain = fieldText + " " + operator + " " + literal;
+        if (!operator.matches("!?=") || value.matches("(?s)[\"'`].*|nil")) {
+            return plain;
+        }
+        boolean equal = operator.equals("=");
+        if (value.equals("*")) {
+            return fieldText + (equal ? " != nil" : " = nil");
+        }
+        if (value.contains("*")) {
+            return fieldText
+                    + (equal ? " =~ " : " !~ ")
+                    + QueryText.string(QueryText.wildcardRegex(value));
+        }
+        return type(field) == StaticType.ATTRIBUTE && literal.equals(value)
+                ? "(%s || %s %s %s)".formatted(plain, fieldText, operator, QueryText.string(value))
+                : plain;
     }
 
     private static StaticType type(Field field) {

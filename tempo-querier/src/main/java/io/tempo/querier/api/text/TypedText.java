@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * The query for a text of words and {@code key=value}. A comparison is a condition if its key is a
@@ -28,7 +29,8 @@ public record TypedText(String query, List<String> notes) {
             Pattern.compile(
                     KEY_AND_OPERATOR + "(" + STRING + "|'[^']*+'|\\S++)|" + STRING + "|\\S++");
     private static final Pattern HAS_COMPARISON = Pattern.compile("[=<>~]");
-    private static final Pattern EXPRESSION = Pattern.compile("\\|\\||\\bwords\\(|^[!(]");
+    private static final Pattern EXPRESSION =
+            Pattern.compile("\\|\\||\\bwords\\(|^[!(]|\\s(?i:and|or)\\s++\\(");
     private static final Pattern STARTS_AS_QUERY = Pattern.compile("[(\\s]*+\\{");
     private static final Pattern STARTS_AS_JSON = Pattern.compile("\\{\\s*+\"[^\"]*+\"\\s*+:");
     private static final Pattern STATEMENT =
@@ -78,6 +80,9 @@ public record TypedText(String query, List<String> notes) {
             String text, KnownAttributes known, List<String> conditions, List<String> notes) {
         List<String> words = new ArrayList<>();
         List<String> unknownKeys = new ArrayList<>();
+        // The conditions before each OR; AND binds more tightly.
+        List<String> alternatives = new ArrayList<>();
+        int wordsAtLastCondition = 0;
         Matcher term = TERM.matcher(text);
         while (term.find()) {
             Optional<String> condition = Optional.empty();
@@ -89,10 +94,28 @@ public record TypedText(String query, List<String> notes) {
                 }
             }
             if (condition.isPresent()) {
+                if (!conditions.isEmpty()
+                        && words.size() == wordsAtLastCondition + 1
+                        && words.getLast().matches("(?i)and|or")) {
+                    String operator = words.removeLast();
+                    if (operator.equalsIgnoreCase("or")) {
+                        alternatives.add(String.join(" && ", conditions));
+                        conditions.clear();
+                    }
+                }
                 conditions.add(condition.get());
+                wordsAtLastCondition = words.size();
             } else if (!term.group().equals("&&")) {
                 words.add(term.group());
             }
+        }
+        if (!alternatives.isEmpty()) {
+            alternatives.add(String.join(" && ", conditions));
+            conditions.clear();
+            conditions.add(
+                    alternatives.stream()
+                            .map(one -> one.contains(" && ") ? "(" + one + ")" : one)
+                            .collect(Collectors.joining(" || ", "(", ")")));
         }
         if (!unknownKeys.isEmpty()) {
             notes.add(

@@ -54,7 +54,14 @@ final class TypedTextTest {
                     tenant.id==007 -> { span.tenant.id = "007" }
                     name=7 || name=8 -> { name = "7" || name = "8" }
                     status_code>=500 -> { .status_code >= 500 }
-                    status=500 -> { .status = 500 }
+                    status=500 -> { (.status = 500 || .status = "500") }
+                    tenant.id="7" -> { span.tenant.id = "7" }
+                    region=eu AND duration>1s -> { .region = "eu" && duration > 1s }
+                    name=a or name=b and error=true -> { (name = "a" || (name = "b" && status = error)) }
+                    error=true AND (name=a OR name=b) -> { status = error && (name = "a" || name = "b") }
+                    name=a black and white -> { name = "a" && words("black and white") }
+                    http.route=/v1.0/* name!=GET* -> { span.http.route =~ `/v1\\.0/.*` && name !~ "GET.*" }
+                    http.route="/*" region=* -> { span.http.route = "/*" && .region != nil }
                     /pay?qty=0 qty=0 -> { words("/pay?qty=0 qty=0") }
                     select a from t where name = 'x' -> { words("select a from t where name = 'x'") }
                     (Connection refused) -> { words("(Connection refused)") }
