@@ -23,6 +23,11 @@ export async function signIn(token: string): Promise<void> {
   if ((await send('session')).status === 401) {
     throw new Error('The browser did not keep the cookie. Allow cookies, or open this page outside of its frame.');
   }
+  // Only requests other than GET name their origin, which the server may not know behind a proxy.
+  const withOrigin = await send(address(), { method: 'PUT' });
+  if (!withOrigin.ok) {
+    throw await errorOf(withOrigin);
+  }
   signedIn();
 }
 

@@ -126,7 +126,11 @@ public final class Receivers implements AutoCloseable {
     private void listen(ReceiverSpec receiver, ServerBuilder builder, boolean hasOtherPaths)
             throws IOException {
         if (hasOtherPaths) {
-            HttpService notFound = (ctx, request) -> notFound(request);
+            String advice =
+                    receiver instanceof ReceiverSpec.Http http
+                            ? ": this port receives spans at " + http.route().replaceFirst("^exact:", "")
+                            : ": this port receives spans over gRPC";
+            HttpService notFound = (ctx, request) -> notFound(request, advice);
             builder.serviceUnder("/", Access.OPEN.apply(notFound));
         }
         Server server = builder.build();
@@ -134,9 +138,9 @@ public final class Receivers implements AutoCloseable {
         ports.put(receiver.name(), Servers.start(server));
     }
 
-    private static HttpResponse notFound(HttpRequest request) {
+    private static HttpResponse notFound(HttpRequest request, String advice) {
         return OtherSignals.answer(request.headers())
-                .orElseGet(() -> NotFound.answer(request.headers()).toHttpResponse());
+                .orElseGet(() -> NotFound.answer(request.headers(), advice).toHttpResponse());
     }
 
     private void start(ReceiverSpec.Udp udp, boolean multitenancy) throws IOException {

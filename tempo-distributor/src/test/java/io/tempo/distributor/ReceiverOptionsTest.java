@@ -65,6 +65,7 @@ class ReceiverOptionsTest {
         try (TestReceivers receivers = otlp("http", "traces_url_path: otlp/spans")) {
             assertThat(post(receivers, "/otlp/spans").status().code()).isEqualTo(200);
             assertThat(post(receivers, "/v1/traces").status().code()).isEqualTo(404);
+            assertThat(post(receivers, "/").contentUtf8()).contains("spans at /otlp/spans");
             AggregatedHttpResponse logs = post(receivers, "/v1/logs");
             assertThat(logs.status().code()).isEqualTo(404);
             assertThat(Status.parseFrom(logs.content().array()).getMessage())

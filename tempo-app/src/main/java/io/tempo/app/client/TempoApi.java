@@ -208,7 +208,7 @@ public final class TempoApi implements AutoCloseable {
                 + (response.headers().firstValue("www-authenticate").isPresent()
                         ? " (see --token and TEMPO_TOKEN)"
                         : "")
-                + (message.equals("404 page not found") ? portAdvice(response) : "");
+                + (message.startsWith("404 page not found") ? portAdvice(response) : "");
     }
 
     /** A server has no such route: most often the port is that of another of its listeners. */

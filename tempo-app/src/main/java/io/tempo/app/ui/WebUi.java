@@ -74,7 +74,7 @@ public final class WebUi {
     }
 
     /**
-     * Adds the UI to a server, and a redirect to it from the root.
+     * Adds the UI to a server, and redirects to it from the root and from the prefix.
      *
      * @param apiPrefix the path prefix of the query API; may be ""
      */
@@ -97,6 +97,12 @@ public final class WebUi {
         route(server, home + "{file}", (ctx, req) -> file(ctx.pathParam("file"), req.headers()));
         route(server, apiPrefix + "/ui", (ctx, req) -> redirect("ui/", ctx));
         route(server, "/", (ctx, req) -> redirect(home.substring(1), ctx));
+        if (!apiPrefix.isEmpty()) {
+            // A proxy may pass on nothing but the prefix.
+            String fromParent = home.substring(apiPrefix.lastIndexOf('/') + 1);
+            route(server, apiPrefix, (ctx, req) -> redirect(fromParent, ctx));
+            route(server, apiPrefix + "/", (ctx, req) -> redirect("ui/", ctx));
+        }
     }
 
     private static void route(ServerBuilder server, String path, HttpService service) {

@@ -74,6 +74,9 @@ class FilesTest {
         String settings = "ui: {frame_ancestors: [https://a.example]}";
         try (RunningTempo tempo = new RunningTempo(data, "http_api_prefix: /tracing", settings)) {
             assertThat(tempo.get("/").headers().firstValue("location")).hasValue("tracing/ui/");
+            assertThat(tempo.get("/tracing").headers().firstValue("location"))
+                    .hasValue("tracing/ui/");
+            assertThat(tempo.get("/tracing/").headers().firstValue("location")).hasValue("ui/");
             HttpResponse<byte[]> page = tempo.get("/tracing/ui/");
             assertThat(text(page)).contains("data-root=\"../../\"");
             assertThat(tempo.get("/tracing/ui/" + script(page)).statusCode()).isEqualTo(200);

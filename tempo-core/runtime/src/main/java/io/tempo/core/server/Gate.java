@@ -208,9 +208,16 @@ public final class Gate implements DecoratingHttpServiceFunction {
     private CompletableFuture<Identity> authenticate(RequestHeaders headers) {
         Authenticator tokens = rules.tokens().orElseThrow();
         Optional<String> secret = Credentials.authorization(headers);
-        // SameSite is not enough: another port or subdomain counts as the same site.
-        if (secret.isEmpty() && !origins.isCrossOrigin(headers)) {
+        if (secret.isEmpty()) {
             secret = Credentials.cookie(headers);
+            // SameSite is not enough: another port or subdomain counts as the same site.
+            if (secret.isPresent() && origins.isCrossOrigin(headers)) {
+                return CompletableFuture.failedFuture(
+                        unauthenticated(
+                                "the sign-in is not valid for a page of another origin; behind a"
+                                    + " proxy that changes the Host header, add the page's host to"
+                                    + " server.allowed_hosts"));
+            }
         }
         if (secret.isEmpty()) {
             return CompletableFuture.failedFuture(

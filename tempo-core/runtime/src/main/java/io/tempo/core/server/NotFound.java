@@ -22,9 +22,14 @@ public final class NotFound {
      * @param request null if its headers could not be parsed
      */
     public static AggregatedHttpResponse answer(RequestHeaders request) {
+        return answer(request, "");
+    }
+
+    /** The same with a text at the end of the 404's line. */
+    public static AggregatedHttpResponse answer(RequestHeaders request, String advice) {
         MediaType type = request == null ? null : request.contentType();
         if (type == null || !type.toString().startsWith("application/grpc")) {
-            return PlainText.aggregated(HttpStatus.NOT_FOUND, "404 page not found\n");
+            return PlainText.aggregated(HttpStatus.NOT_FOUND, "404 page not found" + advice + "\n");
         }
         return AggregatedHttpResponse.of(
                 ResponseHeaders.builder(HttpStatus.OK)

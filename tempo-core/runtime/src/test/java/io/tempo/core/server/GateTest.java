@@ -176,6 +176,9 @@ class GateTest {
             assertThat(post(Access.READ, header)).isEqualTo("200 shop [shop]");
         }
         assertThat(post(Access.READ, cookie, "sec-fetch-site: same-site")).startsWith("401");
+        assertThat(post(Access.READ, cookie, "origin: http://proxy.example"))
+                .startsWith("401")
+                .contains("server.allowed_hosts");
         assertThat(post(Access.READ, cookie, bearer("wrong"))).isEqualTo("401 invalid token");
         for (String header :
                 List.of(
