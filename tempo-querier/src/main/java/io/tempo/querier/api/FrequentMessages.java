@@ -98,6 +98,11 @@ final class FrequentMessages {
         small(out, empty, "otherErrorCount", trace.getOtherErrorCount());
         small(out, empty, "rootStatusCode", trace.getRootStatusCode());
         list(out, empty, "calls", trace.getCallsList(), ProtoJson::anyMessage);
+        text(out, empty, "outcome", trace.getOutcome());
+        if (trace.hasRequest()) {
+            name(out, empty, "request");
+            ProtoJson.anyMessage(out, trace.getRequest());
+        }
         out.append('}');
     }
 

@@ -90,8 +90,18 @@ final class CallPaths {
                 .setTotalNanos(call.getTotalNanos() + tree.duration(span))
                 .setSelfNanos(call.getSelfNanos() + selfNanos(span, awaited(span, next)))
                 .setFailed(call.getFailed() + (tree.hasFailed(span) ? 1 : 0));
-        if (cause.isOrigin(span) && !call.getCause()) {
-            call.setOrigin(true).setCause(span == cause.span()).setSpanID(tree.id(span));
+        int producer = tree.parent(span);
+        if (tree.is(span, SpanKind.CONSUMER)
+                && producer != SpanTree.NONE
+                && tree.is(producer, SpanKind.PRODUCER)) {
+            call.setQueuedNanos(
+                    call.getQueuedNanos() + Math.max(0, tree.start(span) - tree.end(producer)));
+        }
+        if (cause.origins().contains(span) && !call.getCause()) {
+            call.setOrigin(true)
+                    .setCause(span == cause.span())
+                    .setTimedOut(cause.awaitedBy(span) != SpanTree.NONE)
+                    .setSpanID(tree.id(span));
         }
         return number;
     }

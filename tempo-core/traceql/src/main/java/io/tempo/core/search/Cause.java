@@ -1,175 +1,222 @@
 package io.tempo.core.search;
 
+import static io.tempo.core.search.SpanTree.NONE;
+
+import io.tempo.core.search.Propagation.Failure;
 import io.tempo.core.traceql.SpanKind;
 
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds the span that made a request fail. A request failed if its root did, or else the consumer
- * of one of its messages. From there the failure is followed down through failed spans only, each
- * time into the child that ended last. A failed child was handled, and is passed over, if:
- *
- * <ul>
- *   <li>the same call succeeded later; or
- *   <li>the parent began other work after it, and either has a different exception of its own, or
- *       the child was only refused (HTTP 4xx).
- * </ul>
- *
- * <p>A child that was cancelled counts only if no other one failed. A failed span that has no child
- * to blame is an <em>origin</em>; the cause is one of these.
+ * Finds the {@link Outcome} of a request, and the span that made it fail. A request failed if an
+ * error {@linkplain Propagation reached} its root, or else the consumer of one of its messages. A
+ * span in which an error began is an <em>origin</em>; the cause is one of these.
  */
 final class Cause {
 
-    private static final long MILLISECOND = 1_000_000;
-
     private final SpanTree tree;
     private final SpanTexts texts;
+    private final Set<Integer> origins = new LinkedHashSet<>();
+    private final Set<Integer> uncertain = new HashSet<>();
 
-    /** For each failed span, the child that made it fail, or {@link SpanTree#NONE}. */
-    private final Map<Integer, Integer> blamed = new HashMap<>();
+    /** For each origin that timed out, the span that it waited for. */
+    private final Map<Integer, Integer> awaited = new HashMap<>();
 
-    private final int[] origins;
-    private final int cause;
-
-    private record Call(String service, String name, String peer, String path) {}
+    private Outcome outcome = Outcome.NO_ERRORS;
+    private int cause = NONE;
 
     Cause(SpanTree tree, SpanTexts texts) {
         this.tree = tree;
         this.texts = texts;
-        int[] failed = Arrays.stream(tree.spans()).filter(this::hasFailed).toArray();
-        for (int span : failed) {
-            blamed.put(span, blamedChild(span));
+        if (Arrays.stream(tree.spans()).noneMatch(tree::hasFailed)) {
+            return;
         }
-        origins = Arrays.stream(failed).filter(this::isOrigin).toArray();
-        int span = failed.length == 0 ? SpanTree.NONE : failedEntry(failed);
-        while (span != SpanTree.NONE && !isOrigin(span)) {
-            span = blamed.get(span);
+        Propagation propagation = new Propagation(tree, texts);
+        Arrays.stream(tree.spans()).filter(propagation::isOrigin).forEach(origins::add);
+        findTimeouts();
+        outcome = Outcome.HANDLED;
+        judgeRoot(propagation);
+        if (cause == NONE) {
+            judgeBackgroundWork(propagation);
         }
-        cause = span;
     }
 
-    /** The cause; {@link SpanTree#NONE} if the request succeeded. */
+    Outcome outcome() {
+        return outcome;
+    }
+
+    /** The cause; {@link SpanTree#NONE} unless the request failed or was refused. */
     int span() {
         return cause;
     }
 
-    /** All origins, earliest first. */
-    int[] origins() {
+    /** All origins; apart from the cause, earliest first. */
+    Set<Integer> origins() {
         return origins;
     }
 
-    boolean isOrigin(int span) {
-        return blamed.getOrDefault(span, span) == SpanTree.NONE;
+    /** Whether the trace leaves open if an origin made the request fail. */
+    boolean isUncertain(int origin) {
+        return uncertain.contains(origin);
     }
 
-    /**
-     * Some tracers give a server's span no status. It failed if a child did, and its response or
-     * its caller says so.
-     */
-    private boolean hasFailed(int span) {
-        if (tree.hasFailed(span)) {
-            return true;
-        }
-        int parent = tree.parent(span);
-        if ((parent != SpanTree.NONE && !tree.is(span, SpanKind.SERVER))
-                || Arrays.stream(tree.children(span)).noneMatch(tree::hasFailed)) {
-            return false;
-        }
-        int status = texts.httpStatus(span);
-        if (status != 0 || parent == SpanTree.NONE) {
-            return status >= 500;
-        }
-        SpanError ofCaller = SpanError.of(tree, texts, parent);
-        return tree.hasFailed(parent)
-                && tree.is(parent, SpanKind.CLIENT)
-                && !ofCaller.hasText()
-                && !ofCaller.isRefusal();
+    /** The span that still ran when an origin gave up; {@link SpanTree#NONE} if there is none. */
+    int awaitedBy(int origin) {
+        return awaited.getOrDefault(origin, NONE);
     }
 
-    private int failedEntry(int[] failed) {
-        int root = lastToEnd(notRetried(tree.roots()));
-        if (root != SpanTree.NONE) {
-            return root;
+    private void judgeRoot(Propagation propagation) {
+        List<Failure> failed = propagation.notRetried(tree.roots());
+        if (!failed.isEmpty()) {
+            judge(failed.getFirst(), propagation);
+            return;
         }
-        Set<Integer> producers = new HashSet<>();
-        for (int span : failed) {
-            int parent = tree.parent(span);
-            if (tree.is(span, SpanKind.CONSUMER)
-                    && parent != SpanTree.NONE
-                    && producers.add(parent)) {
-                for (int consumer : notRetried(tree.children(parent))) {
-                    if (tree.is(consumer, SpanKind.CONSUMER)) {
-                        return consumer;
-                    }
+        int root = tree.roots()[0];
+        Response response = Response.of(texts, root);
+        if (tree.roots().length == 1 && response.isBad()) {
+            outcome = response == Response.REFUSAL ? Outcome.REFUSED : Outcome.FAILED;
+            cause = root;
+            origins.add(root);
+        }
+    }
+
+    /** The root's response says nothing about consumers, or about work that began after it. */
+    private void judgeBackgroundWork(Propagation propagation) {
+        int root = tree.roots()[0];
+        for (int parent : tree.spans()) {
+            for (Failure failure : propagation.notRetried(tree.children(parent))) {
+                int span = failure.span();
+                if (cause == NONE && tree.is(span, SpanKind.CONSUMER)) {
+                    judge(failure, propagation);
+                } else if (cause == NONE
+                        && tree.is(root, SpanKind.SERVER)
+                        && tree.start(parent) < tree.end(root)
+                        && tree.start(span) > tree.end(root)
+                        && texts.service(span).equals(texts.service(root))) {
+                    outcome = Outcome.UNDECIDED;
                 }
             }
         }
-        return SpanTree.NONE;
     }
 
-    private int blamedChild(int span) {
-        int[] children = tree.children(span);
-        List<Integer> failed = notRetried(children);
-        if (failed.isEmpty()) {
-            return SpanTree.NONE;
+    /** Decides on an error that reached a root or a consumer. */
+    private void judge(Failure entry, Propagation propagation) {
+        int span = entry.span();
+        boolean admitted = propagation.admitsFailure(span);
+        boolean refused =
+                admitted ? Response.of(texts, span) == Response.REFUSAL : entry.error().isRefusal();
+        // A span that ended before its call, as a click does, cannot have handled the error.
+        boolean mayHaveHandled =
+                !admitted && tree.end(span) >= tree.end(entry.suspects().getFirst().span());
+        if (!admitted && (tree.is(span, SpanKind.SERVER) || (refused && mayHaveHandled))) {
+            outcome = Outcome.UNDECIDED;
+            return;
         }
-        SpanError own = SpanError.of(tree, texts, span);
-        int latest = children[children.length - 1];
-        failed.removeIf(child -> beganAfter(latest, child) && wasHandled(child, own));
-        return lastToEnd(failed);
-    }
-
-    private boolean wasHandled(int child, SpanError ofParent) {
-        SpanError error = SpanError.of(tree, texts, child);
-        return ofParent.hasException() ? !ofParent.repeats(error) : error.isRefusal();
-    }
-
-    /** The siblings that failed, without those whose call succeeded later; latest start first. */
-    private List<Integer> notRetried(int[] siblings) {
-        List<Integer> failed = new ArrayList<>();
-        if (Arrays.stream(siblings).noneMatch(this::hasFailed)) {
-            return failed;
+        outcome = refused ? Outcome.REFUSED : Outcome.FAILED;
+        cause = entry.origin().span();
+        judgeOtherSuspects(entry);
+        if (refused) {
+            origins.remove(cause);
+            cause = refuser(cause);
         }
-        Map<Call, Integer> lastSuccess = new HashMap<>();
-        for (int i = siblings.length - 1; i >= 0; i--) {
-            int span = siblings[i];
-            Call call =
-                    new Call(
-                            texts.service(span),
-                            texts.name(span),
-                            texts.peer(span),
-                            texts.path(span));
-            Integer success = lastSuccess.get(call);
-            if (!hasFailed(span)) {
-                lastSuccess.putIfAbsent(call, span);
-            } else if (success == null || !beganAfter(success, span)) {
-                failed.add(span);
+        origins.add(cause);
+        if (entry.uncertain() || mayHaveHandled) {
+            uncertain.add(cause);
+        }
+    }
+
+    /**
+     * Calls that failed beside the blamed one were not handled; cancelled ones are its consequence.
+     */
+    private void judgeOtherSuspects(Failure entry) {
+        for (Failure step = entry; !step.suspects().isEmpty(); step = step.suspects().getFirst()) {
+            for (Failure other : step.suspects().subList(1, step.suspects().size())) {
+                if (other.error().isCancellation()) {
+                    origins.remove(other.origin().span());
+                } else {
+                    uncertain.add(other.origin().span());
+                }
             }
         }
-        return failed;
     }
 
-    private boolean beganAfter(int span, int other) {
-        long start = tree.start(span);
-        // Node.js rounds the start of a span down to milliseconds.
-        long latestStart = start % MILLISECOND == 0 ? start + MILLISECOND - 1 : start;
-        return span != other && latestStart >= tree.end(other) && tree.end(span) > tree.end(other);
+    /**
+     * By convention a refusal is an error only in the client's span, but the server decided on it.
+     */
+    private int refuser(int call) {
+        return Arrays.stream(tree.children(call))
+                .filter(
+                        child ->
+                                tree.is(child, SpanKind.SERVER)
+                                        && Response.of(texts, child) == Response.REFUSAL)
+                .findFirst()
+                .orElse(call);
     }
 
-    private int lastToEnd(List<Integer> spans) {
-        return spans.stream()
-                .max(
-                        Comparator.comparing(
-                                        (Integer span) ->
-                                                !SpanError.of(tree, texts, span).isCancellation())
-                                .thenComparingLong(tree::end))
-                .orElse(SpanTree.NONE);
+    /** Errors of the work that a time-out abandoned are its consequences, and no origins. */
+    private void findTimeouts() {
+        // Time-outs within others are skipped, so that each span is examined once.
+        Set<Integer> examined = new HashSet<>();
+        for (int origin : tree.downFrom(tree.roots())) {
+            if (!origins.contains(origin) || examined.contains(origin)) {
+                continue;
+            }
+            SpanError error = SpanError.of(tree, texts, origin);
+            if (error.isTimeout() || error.isUnansweredCall() || lacksClientSpan(origin)) {
+                examined.addAll(tree.downFrom(origin));
+                Set<Integer> running = runningAtEndOf(origin);
+                origins.removeAll(running);
+                running.stream()
+                        .filter(
+                                span ->
+                                        Arrays.stream(tree.children(span))
+                                                .noneMatch(running::contains))
+                        .min(
+                                Comparator.comparing((Integer span) -> !tree.isOutgoing(span))
+                                        .thenComparingLong(tree::start))
+                        .ifPresent(span -> awaited.put(origin, span));
+            }
+        }
+    }
+
+    /** Java's agent can lose the span of a cancelled call, so the callee's span has no parent. */
+    private boolean lacksClientSpan(int caller) {
+        return tree.parent(caller) == NONE
+                && tree.is(caller, SpanKind.SERVER)
+                && Arrays.stream(tree.children(caller))
+                        .anyMatch(child -> tree.is(child, SpanKind.SERVER));
+    }
+
+    /** The spans below one that had not ended when it did, or were cancelled. */
+    private Set<Integer> runningAtEndOf(int origin) {
+        Set<Integer> running = new LinkedHashSet<>();
+        Set<Integer> detached = new HashSet<>();
+        for (int child : tree.children(origin)) {
+            // A server that begins outside of its call has another clock.
+            boolean skewed =
+                    tree.is(child, SpanKind.SERVER)
+                            && (tree.start(child) < tree.start(origin)
+                                    || tree.start(child) > tree.end(origin));
+            long end = skewed ? tree.start(child) + tree.duration(origin) : tree.end(origin);
+            for (int span : tree.downFrom(child)) {
+                if (tree.is(span, SpanKind.CONSUMER) || detached.contains(tree.parent(span))) {
+                    detached.add(span);
+                } else if (tree.start(span) < end && (tree.end(span) > end || wasCancelled(span))) {
+                    running.add(span);
+                }
+            }
+        }
+        return running;
+    }
+
+    private boolean wasCancelled(int span) {
+        return tree.hasFailed(span) && SpanError.of(tree, texts, span).isCancellation();
     }
 }

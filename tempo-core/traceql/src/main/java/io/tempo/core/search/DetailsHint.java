@@ -17,7 +17,9 @@ public enum DetailsHint {
     /** For groups of errors: more errors of a trace, each with a filter that finds it. */
     ERRORS(new Static.StringValue("errors")),
     /** For comparisons: the cause and the call tree. */
-    CALLS(new Static.StringValue("calls"));
+    CALLS(new Static.StringValue("calls")),
+    /** For the web UI: only the largest adjusted count among the spans, which reads one column. */
+    SAMPLING(new Static.StringValue("sampling"));
 
     private static final String NAME = "details";
 

@@ -6,23 +6,26 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.tempopb.TraceCause;
+import io.tempo.core.tempopb.TraceRequest;
 
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** Computes the {@link TraceDetails} of traces of one table. Not thread-safe. */
 final class DetailsReader {
 
-    /** What every trace needs. */
-    static final List<TableColumn> COLUMNS =
+    private static final List<TableColumn> COLUMNS =
             List.of(
                     NumberField.SPAN_PARENT_ID,
                     NumberField.SPAN_KIND,
                     NumberField.SPAN_STATUS,
                     StringField.SPAN_NAME,
+                    StringField.SPAN_TRACE_STATE,
                     new TableColumn.AttributeKeys(AttributeScope.SPAN),
                     new TableColumn.AttributeKeys(AttributeScope.EVENT),
                     new TableColumn.Attribute(
@@ -33,6 +36,8 @@ final class DetailsReader {
 
     private static final int MAX_ERRORS_SHOWN = 10;
     private static final int MAX_ERRORS_GROUPED = 50;
+    private static final Pattern ONLY_METHOD =
+            Pattern.compile("(?i)(HTTP )?(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)|HTTP");
 
     private final TraceTable table;
     private final DetailsHint hint;
@@ -44,7 +49,15 @@ final class DetailsReader {
         this.texts = new SpanTexts(table);
     }
 
+    /** What every trace needs for a hint. */
+    static List<TableColumn> columns(DetailsHint hint) {
+        return hint == DetailsHint.SAMPLING ? List.of(StringField.SPAN_TRACE_STATE) : COLUMNS;
+    }
+
     TraceDetails read(int trace) {
+        if (hint == DetailsHint.SAMPLING) {
+            return sampling(trace);
+        }
         SpanTree tree = new SpanTree(table, trace);
         if (tree.roots().length == 0) {
             return TraceDetails.NONE;
@@ -58,29 +71,31 @@ final class DetailsReader {
                 switch (hint) {
                     case CAUSE -> MAX_ERRORS_SHOWN;
                     case ERRORS -> MAX_ERRORS_GROUPED;
-                    case CALLS -> 0;
+                    case CALLS, SAMPLING -> 0;
                 };
         int count = 0;
         for (int span : cause.origins()) {
             if (span != cause.span()) {
                 count++;
                 if (max > 0) {
-                    add(describe(tree, span), others, max);
+                    add(describe(tree, cause, span), others, max);
                 }
             }
         }
         return new TraceDetails(
+                cause.outcome(),
+                request(tree),
                 cause.span() == SpanTree.NONE
                         ? Optional.empty()
-                        : Optional.of(describe(tree, cause.span())),
+                        : Optional.of(describe(tree, cause, cause.span())),
                 List.copyOf(others.values()),
                 count,
-                tree.hasRoot() ? texts.httpStatus(tree.roots()[0]) : 0,
+                texts.httpStatus(tree.roots()[0]),
                 hint == DetailsHint.CALLS ? CallPaths.of(tree, texts, cause) : List.of());
     }
 
     private static void add(TraceCause error, Map<TraceCause, TraceCause> errors, int max) {
-        TraceCause key = error.toBuilder().clearSpanID().build();
+        TraceCause key = error.toBuilder().clearSpanID().clearStartTimeUnixNano().build();
         TraceCause first = errors.get(key);
         if (first != null) {
             errors.put(key, first.toBuilder().setCount(Math.max(1, first.getCount()) + 1).build());
@@ -89,7 +104,40 @@ final class DetailsReader {
         }
     }
 
-    private TraceCause describe(SpanTree tree, int span) {
-        return SpanError.of(tree, texts, span).toProto(hint == DetailsHint.ERRORS);
+    private TraceCause describe(SpanTree tree, Cause cause, int span) {
+        TraceCause.Builder error =
+                SpanError.of(tree, texts, span).toProto(hint == DetailsHint.ERRORS);
+        int awaited = cause.awaitedBy(span);
+        if (awaited != SpanTree.NONE) {
+            error.setWaitingFor((texts.service(awaited) + " " + texts.name(awaited)).strip());
+        }
+        return error.setUncertain(cause.isUncertain(span)).build();
+    }
+
+    private TraceDetails sampling(int trace) {
+        int[] starts = table.traceSpanStart();
+        double count =
+                IntStream.range(starts[trace], starts[trace + 1])
+                        .mapToDouble(texts::adjustedCount)
+                        .max()
+                        .orElse(1);
+        TraceRequest request =
+                TraceRequest.newBuilder().setAdjustedCount(count > 1 ? count : 0).build();
+        return new TraceDetails(
+                Outcome.NO_ERRORS, request, Optional.empty(), List.of(), 0, 0, List.of());
+    }
+
+    private TraceRequest request(SpanTree tree) {
+        int top = tree.roots()[0];
+        TraceRequest.Builder request = TraceRequest.newBuilder();
+        if (!tree.hasRoot()) {
+            request.setServiceName(texts.service(top)).setName(texts.name(top));
+        }
+        if (hint == DetailsHint.CAUSE && ONLY_METHOD.matcher(texts.name(top)).matches()) {
+            texts.readAhead();
+            request.setPath(SpanError.cut(texts.path(top)));
+        }
+        double count = texts.adjustedCount(top);
+        return request.setAdjustedCount(count > 1 ? count : 0).build();
     }
 }

@@ -4,10 +4,12 @@ import com.google.common.base.Ascii;
 
 import io.tempo.core.search.SpanTexts.Value;
 import io.tempo.core.tempopb.TraceCause;
+import io.tempo.core.traceql.SpanKind;
 
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** What a failed span says about its error. */
@@ -15,26 +17,9 @@ final class SpanError {
 
     private static final int MAX_MESSAGE_LENGTH = 500;
 
-    /** By number, as in grpc/doc/statuscodes.md. */
-    private static final List<String> GRPC_CODES =
-            List.of(
-                    "OK",
-                    "CANCELLED",
-                    "UNKNOWN",
-                    "INVALID_ARGUMENT",
-                    "DEADLINE_EXCEEDED",
-                    "NOT_FOUND",
-                    "ALREADY_EXISTS",
-                    "PERMISSION_DENIED",
-                    "RESOURCE_EXHAUSTED",
-                    "FAILED_PRECONDITION",
-                    "ABORTED",
-                    "OUT_OF_RANGE",
-                    "UNIMPLEMENTED",
-                    "INTERNAL",
-                    "UNAVAILABLE",
-                    "DATA_LOSS",
-                    "UNAUTHENTICATED");
+    private static final Pattern CANCELLATION = Pattern.compile("(?i)cancel(l?ed|lation)");
+    private static final Pattern TIMEOUT =
+            Pattern.compile("(?i)time(d ?| |-)?out|deadline|^(504|408)$");
 
     private final SpanTree tree;
     private final SpanTexts texts;
@@ -85,19 +70,15 @@ final class SpanError {
     }
 
     private void readCode() {
-        Value grpc = texts.ofSpan(span, "rpc.grpc.status_code");
+        String grpc = texts.grpcStatus(span);
         if (texts.httpStatus(span) >= 400) {
             codeField = texts.httpStatusValue(span);
             protocol = "HTTP ";
             code = codeField.text();
-        } else if (grpc.isPresent() && !grpc.text().equals("0")) {
-            codeField = grpc;
+        } else if (!grpc.isEmpty() && !grpc.equals("OK")) {
+            codeField = texts.grpcStatusValue(span);
             protocol = "gRPC ";
-            long number = grpc.isNumber() ? Long.parseLong(grpc.text()) : -1;
-            code =
-                    number > 0 && number < GRPC_CODES.size()
-                            ? GRPC_CODES.get((int) number)
-                            : grpc.text();
+            code = grpc;
         } else {
             Value other = texts.ofSpan(span, "db.response.status_code", "error.type");
             if (!other.text().equals(type.text())) {
@@ -128,6 +109,10 @@ final class SpanError {
                 && !Ascii.equalsIgnoreCase(text.text(), "false");
     }
 
+    int span() {
+        return span;
+    }
+
     /** Whether the span has an exception or a message, not only a code. */
     boolean hasText() {
         return type.isPresent() || message.isPresent();
@@ -150,12 +135,23 @@ final class SpanError {
 
     /** Whether the callee refused the request, which callers often expect. */
     boolean isRefusal() {
-        return protocol.equals("HTTP ") ? code.startsWith("4") : code.equals("NOT_FOUND");
+        return Response.of(texts, span) == Response.REFUSAL;
     }
 
     boolean isCancellation() {
-        return Stream.of(code, type.text(), message.text())
-                .anyMatch(text -> Ascii.toLowerCase(text).matches("(?s).*cancel(l?ed|lation).*"));
+        return mentions(CANCELLATION);
+    }
+
+    boolean isTimeout() {
+        return mentions(TIMEOUT);
+    }
+
+    boolean isUnansweredCall() {
+        return tree.is(span, SpanKind.CLIENT) && Response.of(texts, span) == Response.NONE;
+    }
+
+    private boolean mentions(Pattern words) {
+        return Stream.of(code, type.text(), message.text()).anyMatch(words.asPredicate());
     }
 
     /**
@@ -163,7 +159,7 @@ final class SpanError {
      *
      * @param withFilter whether it says how to search for such errors
      */
-    TraceCause toProto(boolean withFilter) {
+    TraceCause.Builder toProto(boolean withFilter) {
         boolean outgoing = tree.isOutgoing(span);
         String peer = outgoing ? texts.peer(span) : "";
         TraceCause.Builder error =
@@ -177,13 +173,25 @@ final class SpanError {
                         .setCode(cut(code));
         if (withFilter) {
             error.setMessageField(message.field())
-                    .setFilter(
-                            Stream.of(type, codeField, outgoing ? texts.host(span) : Value.ABSENT)
-                                    .filter(Value::isPresent)
-                                    .map(Value::condition)
-                                    .collect(Collectors.joining(" && ")));
+                    .setFilter(filter(outgoing ? texts.host(span) : Value.ABSENT))
+                    .setStartTimeUnixNano(tree.start(span));
         }
-        return error.build();
+        return error;
+    }
+
+    private String filter(Value host) {
+        List<String> conditions = new ArrayList<>();
+        if (!tree.hasFailed(span)) {
+            conditions.add("status != error");
+        }
+        Stream.of(type, codeField)
+                .filter(Value::isPresent)
+                .map(Value::condition)
+                .forEach(conditions::add);
+        if (host.isPresent()) {
+            conditions.add(Peers.condition(host));
+        }
+        return String.join(" && ", conditions);
     }
 
     private String codeText(String peer) {
@@ -196,7 +204,7 @@ final class SpanError {
                 : protocol + code + " from " + target;
     }
 
-    private static String cut(String text) {
+    static String cut(String text) {
         if (text.length() <= MAX_MESSAGE_LENGTH) {
             return text;
         }

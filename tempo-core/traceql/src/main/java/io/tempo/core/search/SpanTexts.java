@@ -9,9 +9,11 @@ import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.TraceState;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.traceql.Static;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -32,7 +34,28 @@ final class SpanTexts {
     private static final Pattern DESCRIBING_KEYS =
             Pattern.compile(
                     "(error|exception|peer|server|net(work)?\\.peer)(\\..*)?|.*\\.status_code"
-                            + "|url\\.(full|path)|http\\.(url|path)|message|level");
+                            + "|url\\.(full|path)|http\\.(url|path|target)|message|level");
+
+    /** By number, as in grpc/doc/statuscodes.md. */
+    private static final List<String> GRPC_CODES =
+            List.of(
+                    "OK",
+                    "CANCELLED",
+                    "UNKNOWN",
+                    "INVALID_ARGUMENT",
+                    "DEADLINE_EXCEEDED",
+                    "NOT_FOUND",
+                    "ALREADY_EXISTS",
+                    "PERMISSION_DENIED",
+                    "RESOURCE_EXHAUSTED",
+                    "FAILED_PRECONDITION",
+                    "ABORTED",
+                    "OUT_OF_RANGE",
+                    "UNIMPLEMENTED",
+                    "INTERNAL",
+                    "UNAVAILABLE",
+                    "DATA_LOSS",
+                    "UNAUTHENTICATED");
 
     private final TraceTable table;
     private Texts names;
@@ -116,6 +139,27 @@ final class SpanTexts {
         return code == null || code < 100 || code > 599 ? 0 : code;
     }
 
+    Value grpcStatusValue(int span) {
+        return ofSpan(span, "rpc.grpc.status_code", "rpc.response.status_code");
+    }
+
+    /** The name of the gRPC status; "" if there is none. */
+    String grpcStatus(int span) {
+        String text = grpcStatusValue(span).text();
+        Integer number = Ints.tryParse(text);
+        return number != null && number >= 0 && number < GRPC_CODES.size()
+                ? GRPC_CODES.get(number)
+                : text;
+    }
+
+    /** How many spans one stands for by the sampling threshold in its trace state; else 1. */
+    double adjustedCount(int span) {
+        StringColumn column = table.strings(StringField.SPAN_TRACE_STATE);
+        byte[] state = column.strings().text(column.ids()[span]).getBytes(StandardCharsets.UTF_8);
+        long threshold = TraceState.threshold(state, 0, state.length);
+        return threshold < 0 ? 1 : TraceState.adjustedCount(threshold);
+    }
+
     Value host(int span) {
         return ofSpan(span, "server.address", "net.peer.name", "peer.hostname", "peer.service");
     }
@@ -138,7 +182,11 @@ final class SpanTexts {
     /** The path of an HTTP call, without its query; "" if it is not known. */
     String path(int span) {
         String path = urlPart(span, 2);
-        return path.isEmpty() ? ofSpan(span, "url.path", "http.path").text() : path;
+        if (!path.isEmpty()) {
+            return path;
+        }
+        String target = ofSpan(span, "url.path", "http.path", "http.target").text();
+        return target.contains("?") ? target.substring(0, target.indexOf('?')) : target;
     }
 
     private String urlPart(int span, int group) {

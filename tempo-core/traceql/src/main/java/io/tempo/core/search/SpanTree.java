@@ -1,13 +1,17 @@
 package io.tempo.core.search;
 
+import com.google.common.primitives.Ints;
+
 import io.tempo.core.columns.SpanParents;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.core.traceql.Status;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.List;
 import java.util.stream.IntStream;
 
 /**
@@ -20,6 +24,7 @@ final class SpanTree {
     static final int NONE = -1;
 
     private static final int[] NO_SPANS = {};
+    private static final long MILLISECOND = 1_000_000;
 
     private final int from;
     private final long[] ids;
@@ -138,5 +143,26 @@ final class SpanTree {
 
     boolean hasFailed(int span) {
         return statuses[span] == Status.ERROR.code();
+    }
+
+    boolean isOk(int span) {
+        return statuses[span] == Status.OK.code();
+    }
+
+    /** Whether a span began when another one had ended. */
+    boolean beganAfter(int span, int other) {
+        long start = start(span);
+        // Node.js rounds the start of a span down to milliseconds.
+        long latestStart = start % MILLISECOND == 0 ? start + MILLISECOND - 1 : start;
+        return span != other && latestStart >= end(other) && end(span) > end(other);
+    }
+
+    /** Some spans and all below them, parents before their children. */
+    List<Integer> downFrom(int... tops) {
+        List<Integer> order = new ArrayList<>(Ints.asList(tops));
+        for (int i = 0; i < order.size(); i++) {
+            order.addAll(Ints.asList(children(order.get(i))));
+        }
+        return order;
     }
 }

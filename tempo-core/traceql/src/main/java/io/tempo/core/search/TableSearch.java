@@ -186,7 +186,7 @@ final class TableSearch {
                                     NumberField.SPAN_START,
                                     NumberField.SPAN_DURATION));
             columns.addAll(plan.selectedColumns());
-            hint.ifPresent(_ -> columns.addAll(DetailsReader.COLUMNS));
+            hint.ifPresent(wanted -> columns.addAll(DetailsReader.columns(wanted)));
             source.readAhead(columns);
         }
     }

@@ -3,6 +3,7 @@ package io.tempo.core.search;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.tempopb.TraceCause;
+import io.tempo.core.tempopb.TraceRequest;
 import io.tempo.core.tempopb.TraceSearchMetadata;
 
 import java.util.List;
@@ -11,14 +12,16 @@ import java.util.Optional;
 /**
  * What {@link DetailsHint} adds to a trace.
  *
- * @param cause why the request failed, by the rule of {@link Cause}; empty if it succeeded
- * @param otherErrors the first origins of other errors, equal ones once; without a cause they were
- *     all handled
+ * @param request what the root's service and name do not say
+ * @param cause why the request failed or was refused, by the rule of {@link Cause}
+ * @param otherErrors the first origins of other errors, equal ones once
  * @param otherErrorCount all such origins
- * @param rootStatusCode the HTTP status of the root; 0 if it has none
+ * @param rootStatusCode the HTTP status of the root, or else of the top span; 0 if it has none
  * @param calls see {@link CallPaths}; empty unless {@link DetailsHint#CALLS} asks for it
  */
 public record TraceDetails(
+        Outcome outcome,
+        TraceRequest request,
         Optional<TraceCause> cause,
         List<TraceCause> otherErrors,
         int otherErrorCount,
@@ -26,7 +29,14 @@ public record TraceDetails(
         List<TraceCall> calls) {
 
     public static final TraceDetails NONE =
-            new TraceDetails(Optional.empty(), List.of(), 0, 0, List.of());
+            new TraceDetails(
+                    Outcome.NO_ERRORS,
+                    TraceRequest.getDefaultInstance(),
+                    Optional.empty(),
+                    List.of(),
+                    0,
+                    0,
+                    List.of());
 
     /** The most entries of {@link #calls}. */
     public static final int MAX_CALLS = 500;
@@ -43,11 +53,18 @@ public record TraceDetails(
 
     static TraceDetails fromProto(TraceSearchMetadata trace) {
         return new TraceDetails(
+                Outcome.of(trace.getOutcome(), trace.hasCause(), trace.getOtherErrorCount() > 0),
+                trace.getRequest(),
                 trace.hasCause() ? Optional.of(trace.getCause()) : Optional.empty(),
                 trace.getOtherErrorsList(),
                 trace.getOtherErrorCount(),
                 trace.getRootStatusCode(),
                 trace.getCallsList());
+    }
+
+    /** How many requests the trace stands for, if others were dropped by sampling; else 1. */
+    public double adjustedCount() {
+        return Math.max(1, request.getAdjustedCount());
     }
 
     /** A message with only the fields of the details. */
@@ -57,7 +74,11 @@ public record TraceDetails(
 
     TraceSearchMetadata.Builder addTo(TraceSearchMetadata.Builder trace) {
         cause.ifPresent(trace::setCause);
-        return trace.addAllOtherErrors(otherErrors)
+        if (!request.equals(NONE.request)) {
+            trace.setRequest(request);
+        }
+        return trace.setOutcome(outcome.word())
+                .addAllOtherErrors(otherErrors)
                 .setOtherErrorCount(otherErrorCount)
                 .setRootStatusCode(rootStatusCode)
                 .addAllCalls(calls);
@@ -65,11 +86,13 @@ public record TraceDetails(
 
     /** These details, or those of another part of the trace if that has more to say. */
     TraceDetails or(TraceDetails other) {
-        return equals(NONE) || (cause.isEmpty() && other.cause.isPresent()) ? other : this;
+        boolean saysLittle =
+                equals(NONE) || (outcome == Outcome.NO_ERRORS && !request.getName().isEmpty());
+        return saysLittle || (cause.isEmpty() && other.cause.isPresent()) ? other : this;
     }
 
     long memoryBytes() {
-        long bytes = (long) CALL_BYTES * calls.size();
+        long bytes = (long) CALL_BYTES * calls.size() + 2L * request.getSerializedSize();
         for (TraceCause error : otherErrors) {
             bytes += memoryBytes(error);
         }

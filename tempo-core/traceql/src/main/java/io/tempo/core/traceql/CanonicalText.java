@@ -417,7 +417,7 @@ final class CanonicalText {
 
     /** In backticks, or in quotes where a raw string cannot hold the text. */
     private void string(String text) {
-        if (text.indexOf('`') < 0 && text.indexOf('\r') < 0) {
+        if (text.chars().noneMatch(c -> c == '`' || needsEscape(c))) {
             out.append('`').append(text).append('`');
             return;
         }
@@ -428,9 +428,14 @@ final class CanonicalText {
                 case '"', '\\' -> out.append('\\').append(c);
                 case '\n' -> out.append("\\n");
                 case '\r' -> out.append("\\r");
-                default -> out.append(c);
+                default -> out.append(needsEscape(c) ? "\\u%04x".formatted((int) c) : c);
             }
         }
         out.append('"');
+    }
+
+    /** HTTP servers refuse most control characters in a URL, and terminals act on them. */
+    private static boolean needsEscape(int c) {
+        return Character.isISOControl(c) && c != '\n' && c != '\t';
     }
 }

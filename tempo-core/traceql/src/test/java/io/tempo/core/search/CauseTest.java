@@ -18,6 +18,7 @@ import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.tempopb.TraceCause;
+import io.tempo.core.tempopb.TraceRequest;
 import io.tempo.core.testing.Traces;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
@@ -63,7 +64,7 @@ class CauseTest {
     }
 
     @Test
-    void doesNotDescendThroughASpanThatSucceeded() throws Exception {
+    void prefersAFailedChildToOneWithoutAStatus() throws Exception {
         assertThat(
                         messageOf(
                                 failed(1, 0, 0, 100, ""),
@@ -132,6 +133,73 @@ class CauseTest {
         assertThat(messageOf(span(1, 0, 0, 10), consumer)).isEqualTo("no address");
         assertThat(messageOf(failed(1, 0, 0, 100, "root"), failed(2, 9, 5, 9, "orphan")))
                 .isEqualTo("orphan");
+    }
+
+    @Test
+    void looksThroughASpanWithoutAStatusUnlessItFellBack() throws Exception {
+        Span.Builder root = failed(1, 0, 0, 100, "").addAttributes(text("http.status_code", "502"));
+        Span.Builder handler = span(2, 1, 1, 90).setKind(SpanKind.SPAN_KIND_INTERNAL);
+        Span.Builder query = failed(3, 2, 10, 20, "deadlock");
+        Span.Builder next = span(4, 2, 30, 40).setKind(SpanKind.SPAN_KIND_CLIENT);
+        assertThat(messageOf(root, handler, query, next)).isEqualTo("HTTP 502");
+        assertThat(messageOf(root, handler, query, next.setName("ROLLBACK"))).isEqualTo("deadlock");
+    }
+
+    @Test
+    void saysWhereTheTraceDoesNotDecide() throws Exception {
+        Span.Builder call = get(2, 10, 20, "http://a/", 500);
+        assertThat(detailsOf(span(1, 0, 0, 11), call).cause().orElseThrow().getUncertain())
+                .isFalse();
+        assertThat(detailsOf(span(1, 0, 0, 30), call).cause().orElseThrow().getUncertain())
+                .isTrue();
+        Span.Builder server = span(1, 0, 0, 30).setKind(SpanKind.SPAN_KIND_SERVER);
+        assertThat(detailsOf(server, call).outcome()).isEqualTo(Outcome.UNDECIDED);
+        server.addAttributes(text("http.status_code", "200"));
+        assertThat(detailsOf(server, call).outcome()).isEqualTo(Outcome.HANDLED);
+        assertThat(detailsOf(server, get(2, 40, 50, "http://a/", 500)).outcome())
+                .isEqualTo(Outcome.UNDECIDED);
+    }
+
+    @Test
+    void workThatATimeoutCancelledIsNoErrorOfItsOwnWhateverItsClock() throws Exception {
+        for (int skew : List.of(0, -500, 500)) {
+            TraceDetails details =
+                    detailsOf(
+                            failed(1, 0, 0, 100, "deadline exceeded")
+                                    .setKind(SpanKind.SPAN_KIND_CLIENT),
+                            failed(2, 1, skew + 1, skew + 103, "")
+                                    .setKind(SpanKind.SPAN_KIND_SERVER),
+                            span(3, 2, skew + 2, skew + 9),
+                            failed(4, 2, skew + 10, skew + 102, "context canceled"));
+            assertThat(details.cause().orElseThrow().getWaitingFor()).isEqualTo("shop span 4");
+            assertThat(details.otherErrors()).isEmpty();
+        }
+    }
+
+    @Test
+    void aSpanThatOnlySendsTheResponseIsNoCause() throws Exception {
+        KeyValue status = text("http.status_code", "502");
+        assertThat(
+                        messageOf(
+                                failed(1, 0, 0, 100, "").addAttributes(status),
+                                failed(2, 1, 10, 20, "deadlock"),
+                                failed(3, 1, 30, 31, "")
+                                        .setKind(SpanKind.SPAN_KIND_INTERNAL)
+                                        .addAttributes(status)))
+                .isEqualTo("deadlock");
+    }
+
+    @Test
+    void theTopSpanStandsForAMissingRootAndAMethodGetsItsPath() throws Exception {
+        Span.Builder top =
+                span(2, 9, 0, 9).setName("GET").addAttributes(text("http.target", "/a?key=1"));
+        assertThat(detailsOf(top, span(1, 2, 1, 2)).request())
+                .isEqualTo(
+                        TraceRequest.newBuilder()
+                                .setServiceName("shop")
+                                .setName("GET")
+                                .setPath("/a")
+                                .build());
     }
 
     @Test

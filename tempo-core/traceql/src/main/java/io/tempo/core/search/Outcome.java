@@ -1,0 +1,34 @@
+package io.tempo.core.search;
+
+import java.util.Arrays;
+import java.util.Locale;
+
+/** How the request of a trace ended. */
+public enum Outcome {
+    /** No span has the status error. */
+    NO_ERRORS,
+    /** The request failed. It has a cause. */
+    FAILED,
+    /** The request was answered with HTTP 4xx or a gRPC code of that meaning. It has a cause. */
+    REFUSED,
+    /** The request went well despite its errors. */
+    HANDLED,
+    /** The trace does not say whether its errors did harm. */
+    UNDECIDED;
+
+    /** As in answers; "" for {@link #NO_ERRORS}. */
+    public String word() {
+        return this == NO_ERRORS ? "" : name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Reads a {@link #word}. Queriers of earlier releases send none, but only the errors. */
+    static Outcome of(String word, boolean hasCause, boolean hasOtherErrors) {
+        if (word.isEmpty()) {
+            return hasCause ? FAILED : hasOtherErrors ? HANDLED : NO_ERRORS;
+        }
+        return Arrays.stream(values())
+                .filter(one -> one.word().equals(word))
+                .findFirst()
+                .orElse(UNDECIDED);
+    }
+}
