@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The line that names the cause of a failed trace, or the first error of one that succeeded. */
+/** The line that names the cause of a failed trace, or the first error of another. */
 final class CauseText {
 
     private CauseText() {}
@@ -23,6 +23,8 @@ final class CauseText {
     /** For a trace in the answer to a search; empty if it has no errors. */
     static Optional<String> ofMatch(JsonNode trace) {
         return line(
+                trace.path("outcome").asText("handled"),
+                trace.at("/cause/uncertain").asBoolean(),
                 error(trace.path("cause")),
                 error(trace.path("otherErrors").path(0)),
                 trace.path("otherErrorCount").asInt());
@@ -34,26 +36,40 @@ final class CauseText {
                 TraceColumns.detailsOf(
                         OtlpJson.toProtobuf(trace.toString().getBytes(StandardCharsets.UTF_8)));
         return line(
+                details.outcome().word(),
+                details.cause().filter(TraceCause::getUncertain).isPresent(),
                 details.cause().map(CauseText::error),
                 details.otherErrors().stream().findFirst().map(CauseText::error),
                 details.otherErrorCount());
     }
 
     /** An error in words; any part may be "". */
-    static String error(String service, String name, String type, String message, String peer) {
+    static String error(
+            String service,
+            String name,
+            String type,
+            String message,
+            String peer,
+            String waitingFor) {
         String operation = (service + " " + name).strip();
         return Stream.of(
-                        message.contains(peer) ? operation : operation + " to " + peer,
-                        type,
-                        message)
-                .filter(part -> !part.isEmpty())
-                .collect(Collectors.joining(": "));
+                                message.contains(peer) ? operation : operation + " to " + peer,
+                                type,
+                                message)
+                        .filter(part -> !part.isEmpty())
+                        .collect(Collectors.joining(": "))
+                + (waitingFor.isEmpty() ? "" : ", while waiting for " + waitingFor);
     }
 
     private static Optional<String> line(
-            Optional<String> cause, Optional<String> other, int others) {
-        return cause.map(text -> "cause: " + text + more(others))
-                .or(() -> other.map(text -> "handled: " + text + more(others - 1)))
+            String outcome,
+            boolean uncertain,
+            Optional<String> cause,
+            Optional<String> other,
+            int others) {
+        String label = outcome.equals("refused") ? outcome : uncertain ? "probable cause" : "cause";
+        return cause.map(text -> label + ": " + text + more(others))
+                .or(() -> other.map(text -> outcome + ": " + text + more(others - 1)))
                 .map(Cells::clean);
     }
 
@@ -67,7 +83,8 @@ final class CauseText {
                 error.getName(),
                 error.getExceptionType(),
                 error.getMessage(),
-                error.getPeer());
+                error.getPeer(),
+                error.getWaitingFor());
     }
 
     private static Optional<String> error(JsonNode error) {
@@ -78,7 +95,8 @@ final class CauseText {
                                 error.path("name").asText(),
                                 error.path("exceptionType").asText(),
                                 error.path("message").asText(),
-                                error.path("peer").asText()))
+                                error.path("peer").asText(),
+                                error.path("waitingFor").asText()))
                 : Optional.empty();
     }
 }

@@ -38,6 +38,18 @@ final class ChangesText {
                                             example.path("traceID").asText())));
         }
         printOmitted(answer.path("omittedFindings"), "smaller change", out);
+        for (JsonNode field : answer.path("attributes")) {
+            JsonNode value = field.at("/values/0");
+            out.println(
+                    Cells.clean(
+                            "differs in %s: %s = %s in %s (baseline %s)"
+                                    .formatted(
+                                            field.path("service").asText(),
+                                            field.path("key").asText(),
+                                            value.path("value").asText(),
+                                            percent(value.path("share")),
+                                            percent(value.path("othersShare")))));
+        }
         if (withTree && !answer.path("tree").isEmpty()) {
             out.println();
             tree(answer.path("tree"), terminal).print(terminal, out);

@@ -67,23 +67,29 @@ final class ErrorsCommand extends ApiCommand {
                 new Table(
                         new Table.Column("GROUP", false, 0),
                         new Table.Column("FAILED", true, 0),
+                        new Table.Column("REFUSED", true, 0),
                         new Table.Column("HANDLED", true, 0),
+                        new Table.Column("UNDECIDED", true, 0),
                         new Table.Column("LAST", false, 0),
                         new Table.Column("MOSTLY IN", false, 12));
         for (JsonNode group : answer.path("groups")) {
             table.add(
                     group.path("id").asText(),
                     group.path("failed").asText(),
+                    group.path("refused").asText(),
                     group.path("handled").asText(),
+                    group.path("undecided").asText(),
                     Times.seconds(group.path("lastUnixMs").asLong() * 1_000_000, terminal.zone()),
                     group.at("/roots/0/operation").asText());
             table.addLine("  " + error(group));
         }
         table.print(terminal, out);
         out.printf(
-                "%n%s failed, %d had only handled errors%n",
+                "%n%s failed, %d refused, %d had only handled errors, %d undecided%n",
                 Quantity.count(answer.path("failedRequests").asLong(), "request"),
-                answer.path("handledRequests").asLong());
+                answer.path("refusedRequests").asLong(),
+                answer.path("handledRequests").asLong(),
+                answer.path("undecidedRequests").asLong());
         if (answer.at("/sample/sampled").asBoolean()) {
             out.printf(
                     "estimated from a sample of %d traces%n", answer.at("/sample/traces").asInt());
@@ -130,6 +136,7 @@ final class ErrorsCommand extends ApiCommand {
                 group.path("operation").asText(),
                 group.path("exceptionType").asText(),
                 group.path("message").asText(),
-                group.path("peer").asText());
+                group.path("peer").asText(),
+                group.path("waitingFor").asText());
     }
 }

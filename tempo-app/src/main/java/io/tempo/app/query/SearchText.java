@@ -37,8 +37,8 @@ final class SearchText {
                     Times.seconds(trace.path("startTimeUnixNano").asLong(), terminal.zone()),
                     duration(trace.path("durationMs").asLong()),
                     matched(trace),
-                    trace.path("rootServiceName").asText(),
-                    trace.path("rootTraceName").asText());
+                    trace.at("/request/serviceName").asText(trace.path("rootServiceName").asText()),
+                    requestName(trace));
             CauseText.ofMatch(trace).ifPresent(line -> table.addLine("  " + line));
             if (spans) {
                 for (JsonNode set : trace.path("spanSets")) {
@@ -49,6 +49,12 @@ final class SearchText {
         table.print(terminal, out);
         out.println();
         out.println(Quantity.count(traces.size(), "trace") + ", " + work(answer.path("metrics")));
+    }
+
+    /** The top span stands for a missing root. */
+    private static String requestName(JsonNode trace) {
+        String name = trace.path("rootTraceName").asText(trace.at("/request/name").asText());
+        return (name + " " + trace.at("/request/path").asText()).strip();
     }
 
     /** The answer counts whole milliseconds. */

@@ -69,7 +69,11 @@ final class DiagnosisApi {
     ChangeReport changes(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         Selection current = selection(parameters, caller);
-        return Changes.between(source(caller), current, baseline(parameters, current, caller));
+        return Changes.between(
+                source(caller),
+                current,
+                baseline(parameters, current, caller),
+                parameters.bool("attributes", true));
     }
 
     private static HttpResponse response(Record answer) {

@@ -26,7 +26,7 @@ final class McpDiagnosis {
         this.clock = clock;
     }
 
-    List<Tool<Caller>> tools(Tool.Argument start, Tool.Argument end) {
+    List<Tool<Caller>> tools() {
         Tool.Argument query =
                 Tool.Argument.optional(
                         "query", "only the traces that this TraceQL query finds; all if left out");
@@ -37,10 +37,8 @@ final class McpDiagnosis {
                                 + " began, and tells those that made requests fail from handled"
                                 + " ones. With group_id it says who is hit by one group: tenants,"
                                 + " users, versions and pods.",
-                        List.of(
+                        McpRange.arguments(
                                 query,
-                                start,
-                                end,
                                 Tool.Argument.optional(
                                         "group_id",
                                         "the id of a group; give the query and times that listed"
@@ -51,12 +49,11 @@ final class McpDiagnosis {
                         "Says what changed between two sets of traces: the operations that got"
                                 + " slower, fail more, or are called more or less often, the most"
                                 + " important first, each with the service that is most likely at"
-                                + " fault. Compares a time range with the time before, one version"
+                                + " fault; and the attributes that differ, such as a version."
+                                + " Compares a time range with the time before, one version"
                                 + " with another, or slow or failed traces with the rest.",
-                        List.of(
+                        McpRange.arguments(
                                 query,
-                                start,
-                                end,
                                 Tool.Argument.optional(
                                         "baseline_query",
                                         "the traces to compare with, in the same time range unless"
@@ -101,8 +98,9 @@ final class McpDiagnosis {
                 selection(arguments).add("baselineQ", arguments.getOrDefault("baseline_query", ""));
         if (arguments.containsKey("baseline_start")) {
             Instant start = Instant.ofEpochSecond(parameters.getLong("start", 0));
-            Instant from = McpTools.time(arguments, "baseline_start", start);
-            Instant to = McpTools.time(arguments, "baseline_end", start);
+            Instant from =
+                    McpRange.time(arguments, "baseline_start", clock.instant()).orElseThrow();
+            Instant to = McpRange.time(arguments, "baseline_end", clock.instant()).orElse(start);
             parameters.addLong("baselineStart", from.getEpochSecond());
             parameters.addLong("baselineEnd", to.getEpochSecond());
         } else if (arguments.containsKey("baseline_end")) {
@@ -117,11 +115,10 @@ final class McpDiagnosis {
     }
 
     private QueryParamsBuilder selection(Map<String, String> arguments) throws ApiException {
-        Instant end = McpTools.time(arguments, "end", clock.instant());
-        Instant start = McpTools.time(arguments, "start", end.minus(McpTools.DEFAULT_WINDOW));
+        McpRange range = McpRange.of(arguments, clock.instant());
         return QueryParams.builder()
                 .add("q", arguments.getOrDefault("query", ""))
-                .addLong("start", start.getEpochSecond())
-                .addLong("end", end.getEpochSecond());
+                .addLong("start", range.start().getEpochSecond())
+                .addLong("end", range.end().getEpochSecond());
     }
 }

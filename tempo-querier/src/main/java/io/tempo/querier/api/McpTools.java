@@ -10,22 +10,15 @@ import io.tempo.querier.api.mcp.Documents;
 import io.tempo.querier.api.mcp.Tool;
 
 import java.time.Clock;
-import java.time.DateTimeException;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
-/** The query API as tools of a language model. Times are in RFC 3339. */
+/** The query API as tools of a language model. */
 final class McpTools {
 
-    static final Duration DEFAULT_WINDOW = Duration.ofHours(1);
     private static final String QUERY = "query";
-    private static final String START = "start";
-    private static final String END = "end";
     private static final String FEWER_SERIES =
             "Narrow the filter, group by fewer attributes, or add | topk(10).";
 
@@ -56,33 +49,26 @@ final class McpTools {
 
     /** All tools. */
     List<Tool<Caller>> all() {
-        Tool.Argument start =
-                Tool.Argument.optional(
-                        START,
-                        "beginning of the time range, such as 2026-01-31T10:00:00Z; an hour before"
-                                + " the end if left out");
-        Tool.Argument end = Tool.Argument.optional(END, "end of the time range; now if left out");
         List<Tool<Caller>> tools = new ArrayList<>();
         tools.add(
                 new Tool<>(
                         "traceql-search",
                         "Finds traces with a TraceQL query. Gives the newest that match, each with"
                                 + " some of the spans that matched, and if it failed with its cause."
-                                + " otherErrors without a cause were handled.",
-                        List.of(
+                                + " A trace with errors has an outcome: failed, refused, handled or"
+                                + " undecided.",
+                        McpRange.arguments(
                                 Tool.Argument.required(
                                         QUERY,
                                         "TraceQL, such as { status = error }; or plain words, an"
-                                                + " order's number or a log line with a trace id"),
-                                start,
-                                end),
+                                                + " order's number or a log line with a trace id")),
                         this::search));
         tools.add(
                 new Tool<>(
                         "traceql-metrics-instant",
                         "Computes one number for each series over the whole time range with a"
                                 + " TraceQL metrics query.",
-                        List.of(metricsQuery(), start, end),
+                        McpRange.arguments(metricsQuery()),
                         (arguments, caller) ->
                                 json(
                                         "metrics-instant",
@@ -95,7 +81,7 @@ final class McpTools {
                 new Tool<>(
                         "traceql-metrics-range",
                         "Computes time series with a TraceQL metrics query.",
-                        List.of(metricsQuery(), start, end),
+                        McpRange.arguments(metricsQuery()),
                         (arguments, caller) ->
                                 json(
                                         "metrics-range",
@@ -105,7 +91,7 @@ final class McpTools {
                                                 PartialAnswers.unwanted()),
                                         FEWER_SERIES)));
         tools.add(new McpTrace(traces).tool());
-        tools.addAll(new McpDiagnosis(diagnosis, clock).tools(start, end));
+        tools.addAll(new McpDiagnosis(diagnosis, clock).tools());
         tools.add(
                 new Tool<>(
                         "trace-diff",
@@ -212,42 +198,18 @@ final class McpTools {
 
     private Tool.Content search(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        Instant end = time(arguments, END, clock.instant());
-        Instant start = time(arguments, START, end.minus(DEFAULT_WINDOW));
-        return search.run(arguments.get(QUERY), start, end, caller);
+        McpRange range = McpRange.of(arguments, clock.instant());
+        return search.run(arguments.get(QUERY), range.start(), range.end(), caller);
     }
 
     private Parameters metricsParameters(Map<String, String> arguments) throws ApiException {
-        Instant end = time(arguments, END, clock.instant());
-        Instant start = time(arguments, START, end.minus(DEFAULT_WINDOW));
+        McpRange range = McpRange.of(arguments, clock.instant());
         return new Parameters(
                 QueryParams.builder()
                         .add("q", arguments.get(QUERY))
-                        .add(START, start.toString())
-                        .add(END, end.toString())
+                        .add("start", range.start().toString())
+                        .add("end", range.end().toString())
                         .build());
-    }
-
-    /** An argument in RFC 3339. */
-    static Instant time(Map<String, String> arguments, String name, Instant absent)
-            throws ApiException {
-        String text = arguments.get(name);
-        if (text == null) {
-            return absent;
-        }
-        try {
-            Instant time = OffsetDateTime.parse(text).toInstant();
-            if (time.getEpochSecond() >= 0) {
-                return time;
-            }
-        } catch (DateTimeException malformed) {
-            // Said below.
-        }
-        throw ApiException.badRequest(
-                "invalid "
-                        + name
-                        + ": expected a time in RFC 3339 such as 2026-01-31T10:00:00Z, got "
-                        + Parameters.quoted(text));
     }
 
     private static Tool.Argument sideTime(String name) {
@@ -269,7 +231,7 @@ final class McpTools {
                 "Read single spans with the query of get-trace.");
     }
 
-    private static TraceDiffApi.Side side(Map<String, String> arguments, String role)
+    private TraceDiffApi.Side side(Map<String, String> arguments, String role)
             throws ApiException {
         return new TraceDiffApi.Side(
                 role,
@@ -278,9 +240,10 @@ final class McpTools {
                 seconds(arguments, role + "_end"));
     }
 
-    private static String seconds(Map<String, String> arguments, String name) throws ApiException {
-        Instant time = time(arguments, name, null);
-        return time == null ? "" : Long.toString(time.getEpochSecond());
+    private String seconds(Map<String, String> arguments, String name) throws ApiException {
+        return McpRange.time(arguments, name, clock.instant())
+                .map(time -> Long.toString(time.getEpochSecond()))
+                .orElse("");
     }
 
     /** One argument under the API's name for it. */

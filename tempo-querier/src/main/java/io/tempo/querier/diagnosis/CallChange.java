@@ -87,7 +87,7 @@ final class CallChange {
                         before,
                         after,
                         delta,
-                        importance * nodes.reach(requests),
+                        importance * nodes.reach(node -> node.parent().totalRequests(CURRENT)),
                         Visit.typical(nodes.first().visits(CURRENT))));
     }
 }

@@ -1,8 +1,5 @@
 package io.tempo.querier.diagnosis;
 
-import io.tempo.core.model.TraceId;
-import io.tempo.core.tempopb.TraceCall;
-
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -26,6 +23,8 @@ final class CallNode {
     private final Map<Operation, CallNode> children = new LinkedHashMap<>();
     private final List<Visit> current = new ArrayList<>();
     private final List<Visit> baseline = new ArrayList<>();
+    private final List<Visit> allCurrent = new ArrayList<>();
+    private final List<Visit> allBaseline = new ArrayList<>();
     private List<CallNode> members = List.of(this);
 
     /** The parent of a root is null. */
@@ -42,6 +41,8 @@ final class CallNode {
         for (CallNode node : nodes) {
             pool.current.addAll(node.current);
             pool.baseline.addAll(node.baseline);
+            pool.allCurrent.addAll(node.allCurrent);
+            pool.allBaseline.addAll(node.allBaseline);
         }
         return pool;
     }
@@ -77,16 +78,35 @@ final class CallNode {
     }
 
     /** Adds calls; all those of a trace must come before those of the next. */
-    void add(Side side, TraceId trace, TraceCall calls) {
-        List<Visit> visits = visits(side);
-        if (!visits.isEmpty() && visits.getLast().trace().equals(trace)) {
-            visits.add(visits.removeLast().plus(calls));
-        } else {
-            visits.add(new Visit(trace, calls));
+    void add(Side side, Visit visit, boolean isRepresentative) {
+        append(allVisits(side), visit);
+        if (isRepresentative) {
+            append(visits(side), visit);
         }
     }
 
-    /** In the order in which the traces were added. */
+    private static void append(List<Visit> visits, Visit visit) {
+        boolean sameTrace = !visits.isEmpty() && visits.getLast().trace().equals(visit.trace());
+        visits.add(sameTrace ? visits.removeLast().plus(visit.calls()) : visit);
+    }
+
+    /** Their weights differ. */
+    List<Visit> allVisits(Side side) {
+        return side == Side.CURRENT ? allCurrent : allBaseline;
+    }
+
+    /** The estimated sum of a figure over all requests, drawn or not. */
+    double total(Side side, ToDoubleFunction<Visit> value) {
+        return allVisits(side).stream()
+                .mapToDouble(visit -> visit.weight() * value.applyAsDouble(visit))
+                .sum();
+    }
+
+    double totalRequests(Side side) {
+        return total(side, _ -> 1);
+    }
+
+    /** Those of the {@link Traffic#representatives}, in the order in which they were added. */
     List<Visit> visits(Side side) {
         return side == Side.CURRENT ? current : baseline;
     }

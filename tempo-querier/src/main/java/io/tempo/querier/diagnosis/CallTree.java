@@ -7,7 +7,8 @@ import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.SetMultimap;
 
-import io.tempo.core.search.TraceMatch;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.Peers;
 import io.tempo.core.tempopb.TraceCall;
 
 import java.util.ArrayDeque;
@@ -26,23 +27,26 @@ final class CallTree {
     private final Map<Operation, CallNode> roots = new LinkedHashMap<>();
     private final SetMultimap<Call, String> callees = HashMultimap.create();
     private final Map<String, String> maskedNames = new HashMap<>();
+    private final Map<String, String> maskedPeers = new HashMap<>();
     private final List<CallNode> nodes;
-    private final int currentRequests;
+    private final double currentRequests;
 
     private record Call(String service, String name, String peer) {}
 
-    CallTree(Sample current, Sample baseline) {
-        for (TraceMatch trace : Iterables.concat(current.traces(), baseline.traces())) {
-            for (TraceCall call : trace.details().calls()) {
-                if (!call.getCallee().isEmpty()) {
-                    callees.put(callOf(call), call.getCallee());
+    CallTree(Traffic current, Traffic baseline) {
+        for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
+            for (TraceCall entry : request.trace().details().calls()) {
+                if (!entry.getCallee().isEmpty()) {
+                    Call call = callOf(entry);
+                    callees.put(call, entry.getCallee());
+                    callees.put(atAnyAddress(call), entry.getCallee());
                 }
             }
         }
-        baseline.traces().forEach(trace -> add(BASELINE, trace));
-        current.traces().forEach(trace -> add(CURRENT, trace));
+        add(BASELINE, baseline);
+        add(CURRENT, current);
         nodes = depthFirst();
-        currentRequests = current.traces().size();
+        currentRequests = current.requests();
     }
 
     /** Depth first; roots by their number of requests, siblings by their start. */
@@ -50,19 +54,26 @@ final class CallTree {
         return nodes;
     }
 
-    int currentRequests() {
+    double currentRequests() {
         return currentRequests;
     }
 
-    private void add(CallNode.Side side, TraceMatch trace) {
+    private void add(CallNode.Side side, Traffic traffic) {
+        Set<TraceId> representatives = traffic.representatives();
+        for (WeightedTrace request : traffic.traces()) {
+            add(side, request, representatives.contains(request.trace().traceId()));
+        }
+    }
+
+    private void add(CallNode.Side side, WeightedTrace request, boolean isRepresentative) {
         List<CallNode> added = new ArrayList<>();
-        for (TraceCall call : trace.details().calls()) {
+        for (TraceCall call : request.trace().details().calls()) {
             Operation operation = operationOf(call);
             CallNode node =
                     call.getParent() == 0
                             ? roots.computeIfAbsent(operation, _ -> new CallNode(operation, null))
                             : added.get(call.getParent() - 1).child(operation);
-            node.add(side, trace.traceId(), call);
+            node.add(side, new Visit(request, call), isRepresentative);
             added.add(node);
         }
     }
@@ -72,10 +83,18 @@ final class CallTree {
         return new Call(call.getServiceName(), name, call.getPeer());
     }
 
+    private Call atAnyAddress(Call call) {
+        return new Call(
+                call.service(),
+                call.name(),
+                maskedPeers.computeIfAbsent(call.peer(), Peers::masked));
+    }
+
     /** A call that no span answers is the same operation as the answered calls of that host. */
     private Operation operationOf(TraceCall entry) {
-        Call call = callOf(entry);
-        Set<String> known = callees.get(call);
+        Call exact = callOf(entry);
+        Call call = atAnyAddress(exact);
+        Set<String> known = callees.get(callees.containsKey(exact) ? exact : call);
         String callee =
                 entry.getCallee().isEmpty() && known.size() == 1
                         ? known.iterator().next()
@@ -89,7 +108,7 @@ final class CallTree {
         Deque<CallNode> pending = new ArrayDeque<>();
         roots.values().stream()
                 .sorted(
-                        Comparator.comparingInt((CallNode root) -> -root.requests(CURRENT))
+                        Comparator.comparingDouble((CallNode root) -> -root.totalRequests(CURRENT))
                                 .thenComparingInt(root -> -root.requests(BASELINE)))
                 .forEach(pending::add);
         while (!pending.isEmpty()) {

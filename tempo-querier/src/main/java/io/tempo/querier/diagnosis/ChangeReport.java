@@ -6,11 +6,14 @@ import java.util.List;
  * What differs between two selections of traces. Durations are in milliseconds, shares from 0 to 1.
  *
  * @param findings the most important first; none if nothing changed
+ * @param attributes values that are more frequent on the current side, in the operations of the
+ *     first findings and those above them
  * @param tree the call trees of both sides as one, depth first
  */
 public record ChangeReport(
         List<Finding> findings,
         int omittedFindings,
+        List<ErrorImpact.Field> attributes,
         Side current,
         Side baseline,
         List<Node> tree,

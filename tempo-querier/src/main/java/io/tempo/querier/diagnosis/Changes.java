@@ -7,38 +7,65 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toList;
 
+import com.google.common.collect.ImmutableMultiset;
+import com.google.common.collect.Multiset;
+import com.google.common.collect.Multisets;
+
 import io.tempo.core.search.DetailsHint;
+import io.tempo.core.search.Outcome;
 import io.tempo.core.search.TraceDetails;
 import io.tempo.core.search.TraceMatch;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
  * Says what changed between two selections of traces: takes a sample of each, merges them into a
- * {@link CallTree}, and ranks its {@link Differences}. A trace that both select counts only as
- * current, so a baseline that contains the current selection is "the rest".
+ * {@link CallTree}, and ranks its {@link Differences}.
  */
 public final class Changes {
 
     private static final int SAMPLE_SIZE = 1000;
     private static final int MAX_FINDINGS = 20;
 
+    /** The size of each further sample. */
+    private static final int PART_SIZE = 300;
+
+    /** A root operation with fewer traces in the sample gets its own if it fails. */
+    private static final int RARE_TRACES = 50;
+
+    private static final int MAX_RARE_ROOTS = 5;
+
     /** With fewer traces on a side, even large differences may be chance. */
     private static final int FEW_TRACES = 10;
 
     private Changes() {}
 
-    /** Searches for both selections and compares them. */
-    public static ChangeReport between(TraceSource source, Selection current, Selection baseline)
+    /**
+     * Searches for both selections and compares them, see {@link Sides}.
+     *
+     * @param withAttributes whether to compare attributes too, which takes two more searches
+     */
+    public static ChangeReport between(
+            TraceSource source, Selection current, Selection baseline, boolean withAttributes)
             throws InterruptedException {
-        Sample now = sample(source, current, 1);
-        Sample before = rest(source, baseline, current, now);
+        Sides sides = new Sides(source, current, baseline);
+        Sides.Samples uniform = sides.draw(DetailsHint.CALLS, SAMPLE_SIZE, 1);
+        Traffic now = new Traffic(uniform.current());
+        Traffic before = new Traffic(uniform.baseline());
+        boolean canNarrow = current.canBeNarrowed() && baseline.canBeNarrowed();
+        if (canNarrow
+                && (uniform.current().size().sampled() || uniform.baseline().size().sampled())) {
+            addRareRequests(sides, uniform, now, before);
+        }
         CallTree tree = new CallTree(now, before);
-        List<Difference> differences = new ArrayList<>(Differences.in(tree));
+        List<Difference> differences =
+                new ArrayList<>(before.traces().isEmpty() ? List.of() : Differences.in(tree));
         if (current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
             differences.addAll(RequestRates.in(tree, now, before));
         }
@@ -48,9 +75,12 @@ public final class Changes {
                 new TreeRows(
                         tree,
                         shown.stream().map(one -> one.getFirst().nodes().getFirst()).toList());
+        List<ChangeReport.Finding> findings =
+                shown.stream().map(one -> finding(one, rows)).toList();
         return new ChangeReport(
-                shown.stream().map(one -> finding(one, rows)).toList(),
+                findings,
                 ranked.size() - shown.size(),
+                withAttributes && canNarrow ? DifferingAttributes.of(sides, findings) : List.of(),
                 side(current, now),
                 side(baseline, before),
                 rows.rows(),
@@ -58,22 +88,40 @@ public final class Changes {
                 warnings(tree, now, before));
     }
 
-    /** A sample of the baseline's traces that are not current. */
-    private static Sample rest(
-            TraceSource source, Selection baseline, Selection current, Sample now)
+    private static void addRareRequests(
+            Sides sides, Sides.Samples uniform, Traffic now, Traffic before)
             throws InterruptedException {
-        Sample all = sample(source, baseline, 1);
-        if (!current.overlaps(baseline) || all.traces().stream().allMatch(now.lacks())) {
-            return all.where(now.lacks());
+        Sides.Samples failed =
+                sides.spans(WeightedTrace.FAILED, "").draw(DetailsHint.CALLS, PART_SIZE, 1);
+        now.addFailed(failed.current());
+        before.addFailed(failed.baseline());
+        List<Operation> roots = rareFailingRoots(now, uniform);
+        if (!roots.isEmpty()) {
+            Sides.Samples rare =
+                    sides.spans(WeightedTrace.withRoots(roots), "")
+                            .draw(DetailsHint.CALLS, PART_SIZE, 1);
+            now.replace(rare.current(), one -> roots.contains(one.root()));
+            before.replace(rare.baseline(), one -> roots.contains(one.root()));
         }
-        boolean readsMore = all.dataShare() > now.dataShare();
-        return (readsMore ? sample(source, baseline, now.dataShare()) : all).without(now);
     }
 
-    private static Sample sample(TraceSource source, Selection side, double maxDataShare)
-            throws InterruptedException {
-        return Sample.ofSomeData(
-                source, new Sample.Request(side, DetailsHint.CALLS, SAMPLE_SIZE, 1), maxDataShare);
+    /**
+     * The root operations that fail, and of which a uniform sample has too few to tell how often.
+     */
+    private static List<Operation> rareFailingRoots(Traffic now, Sides.Samples uniform) {
+        Multiset<Operation> failed =
+                roots(now.traces().stream().filter(one -> one.outcome() == Outcome.FAILED));
+        Multiset<Operation> current = roots(WeightedTrace.in(uniform.current()).stream());
+        Multiset<Operation> baseline = roots(WeightedTrace.in(uniform.baseline()).stream());
+        return Multisets.copyHighestCountFirst(failed).elementSet().stream()
+                .filter(root -> failed.count(root) >= RankTest.MIN_EVENTS)
+                .filter(root -> Math.min(current.count(root), baseline.count(root)) < RARE_TRACES)
+                .limit(MAX_RARE_ROOTS)
+                .toList();
+    }
+
+    private static Multiset<Operation> roots(Stream<WeightedTrace> traces) {
+        return traces.map(WeightedTrace::root).collect(ImmutableMultiset.toImmutableMultiset());
     }
 
     /** The most important operation first, and of each its most important difference. */
@@ -93,7 +141,10 @@ public final class Changes {
         Difference first = ofOperation.getFirst();
         CallNode node = first.nodes().getFirst();
         Operation operation = first.operation();
-        boolean blamesPeer = operation.isEdge() && !first.service().equals(operation.service());
+        boolean blamesPeer =
+                operation.isEdge()
+                        && !first.service().equals(operation.service())
+                        && first.service().equals(operation.peer());
         return new ChangeReport.Finding(
                 first.service(),
                 blamesPeer ? calledName(node) : operation.name(),
@@ -127,12 +178,17 @@ public final class Changes {
                 .name();
     }
 
-    private static ChangeReport.Side side(Selection selection, Sample sample) {
-        List<TraceMatch> traces = sample.traces();
-        double[] millis =
-                traces.stream().mapToDouble(t -> Figures.millis(t.durationNanos())).toArray();
+    private static ChangeReport.Side side(Selection selection, Traffic traffic) {
+        Collection<WeightedTrace> traces = traffic.traces();
+        ToDoubleFunction<WeightedTrace> millis = one -> Figures.millis(one.trace().durationNanos());
+        double failed =
+                traces.stream()
+                        .filter(one -> one.outcome() == Outcome.FAILED)
+                        .mapToDouble(WeightedTrace::weight)
+                        .sum();
         List<TraceMatch> succeeded =
                 traces.stream()
+                        .map(WeightedTrace::trace)
                         .filter(trace -> trace.details().cause().isEmpty())
                         .sorted(Comparator.comparingLong(TraceMatch::durationNanos))
                         .toList();
@@ -140,30 +196,31 @@ public final class Changes {
                 selection.query(),
                 selection.startSeconds() * 1000,
                 selection.endSeconds() * 1000,
-                sample.size(),
-                Figures.rounded((traces.size() - succeeded.size()) / Math.max(1.0, traces.size())),
-                Figures.rounded(Figures.median(millis)),
-                Figures.rounded(Figures.quantile(millis, 0.95)),
+                traffic.size(),
+                Figures.rounded(failed / Math.max(1, traffic.requests())),
+                Figures.rounded(Figures.quantile(traces, millis, 0.5)),
+                Figures.rounded(Figures.quantile(traces, millis, 0.95)),
                 succeeded.isEmpty() ? "" : succeeded.get(succeeded.size() / 2).traceId().toHex());
     }
 
-    private static List<String> warnings(CallTree tree, Sample current, Sample baseline) {
+    private static List<String> warnings(CallTree tree, Traffic current, Traffic baseline) {
         List<String> warnings = new ArrayList<>();
         warnIfFew("The selection", current, warnings);
         warnIfFew("The baseline", baseline, warnings);
-        int unmatched =
+        double unmatched =
                 tree.nodes().stream()
                         .filter(node -> node.isRoot() && node.requests(BASELINE) == 0)
-                        .mapToInt(root -> root.requests(CURRENT))
+                        .mapToDouble(root -> root.totalRequests(CURRENT))
                         .sum();
-        if (!baseline.traces().isEmpty() && 10 * unmatched > current.traces().size()) {
+        if (!baseline.traces().isEmpty() && 10 * unmatched > current.requests()) {
             warnings.add(
-                    Figures.percent(Math.min(1, (double) unmatched / current.traces().size()))
+                    Figures.percent(Math.min(1, unmatched / current.requests()))
                             + " of the selected traces begin with an operation that the baseline"
-                            + " does not have, and were not compared.");
+                            + " does not have, and were not compared; only their failures are"
+                            + " reported.");
         }
         if (Stream.concat(current.traces().stream(), baseline.traces().stream())
-                .anyMatch(trace -> trace.details().calls().size() == TraceDetails.MAX_CALLS)) {
+                .anyMatch(one -> one.trace().details().calls().size() == TraceDetails.MAX_CALLS)) {
             warnings.add(
                     "Of traces with more than %d different call paths, the deepest were left out."
                             .formatted(TraceDetails.MAX_CALLS));
@@ -174,8 +231,8 @@ public final class Changes {
         return warnings;
     }
 
-    private static void warnIfFew(String side, Sample sample, List<String> warnings) {
-        int traces = sample.traces().size();
+    private static void warnIfFew(String side, Traffic traffic, List<String> warnings) {
+        int traces = traffic.traces().size();
         if (traces == 0) {
             warnings.add(side + " has no traces.");
         } else if (traces < FEW_TRACES) {

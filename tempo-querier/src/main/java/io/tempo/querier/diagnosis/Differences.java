@@ -10,9 +10,11 @@ import io.tempo.querier.diagnosis.Difference.Kind;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -32,7 +34,9 @@ final class Differences {
         List<Difference> likely = new ArrayList<>();
         for (OperationNodes nodes :
                 grouped(tree, CallNode::operation, node -> node.isOnBothSides(1))) {
-            TimeChange.of(nodes).ifPresent(found::add);
+            for (TimeChange.Measure measure : TimeChange.Measure.values()) {
+                TimeChange.of(nodes, measure).ifPresent(found::add);
+            }
             TimeChange.likely(nodes).ifPresent(likely::add);
             ErrorChange.of(nodes).ifPresent(found::add);
         }
@@ -49,7 +53,44 @@ final class Differences {
                                                 : one)
                         .map(one -> isConsequence(one, found) ? one.weighted(CONSEQUENCE) : one)
                         .toList();
-        return blamed.stream().map(one -> one.weighted(support(one, blamed))).toList();
+        List<Difference> supported =
+                blamed.stream().map(one -> one.weighted(support(one, blamed))).toList();
+        return supported.stream().map(one -> withTimeouts(one, supported)).toList();
+    }
+
+    /**
+     * Time-outs are the consequence of a slower operation below them, which takes over their harm.
+     */
+    private static Difference withTimeouts(Difference one, List<Difference> found) {
+        Optional<Difference> slower = awaitedBy(one, found);
+        if (slower.isPresent()) {
+            return one.blaming(slower.get().service()).weighted(CONSEQUENCE);
+        }
+        double harm =
+                found.stream()
+                        .filter(
+                                other ->
+                                        explainsTimeouts(one, other)
+                                                && awaitedBy(other, found)
+                                                        .orElseThrow()
+                                                        .equals(one))
+                        .mapToDouble(Difference::importance)
+                        .sum();
+        return harm == 0 ? one : one.weighted(1 + harm / one.importance());
+    }
+
+    private static Optional<Difference> awaitedBy(Difference errors, List<Difference> found) {
+        return found.stream()
+                .filter(other -> explainsTimeouts(other, errors))
+                .max(Comparator.comparingDouble(Difference::deltaMillis));
+    }
+
+    private static boolean explainsTimeouts(Difference slower, Difference errors) {
+        return slower.kind() == Kind.SLOWER
+                && errors.kind() == Kind.ERRORS
+                && errors.example().filter(visit -> visit.calls().getTimedOut()).isPresent()
+                && slower.nodes().stream()
+                        .anyMatch(node -> errors.nodes().stream().anyMatch(node::isBelow));
     }
 
     private static List<OperationNodes> grouped(

@@ -3,8 +3,11 @@ package io.tempo.querier.diagnosis;
 import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
-import java.util.Arrays;
+import io.tempo.core.search.Outcome;
+
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Tests whether errors begin in an operation more or less often. Errors that it only passes on are
@@ -13,6 +16,8 @@ import java.util.Optional;
 final class ErrorChange {
 
     private static final double MIN_FACTOR = 2;
+
+    /** For errors that make no request fail. */
     private static final double MIN_SHARE = 0.02;
 
     /** Every failed request is worse than a slow one. */
@@ -26,59 +31,142 @@ final class ErrorChange {
                         .pooled()
                         .where(
                                 node ->
-                                        node.root().isOnBothSides(RankTest.MIN_VALUES)
-                                                && node.requests(CURRENT) > 0);
-        RankTest test = new RankTest();
-        for (CallNode node : nodes.nodes()) {
-            double[] current = node.flags(CURRENT, Visit::isOrigin);
-            if (node.requests(BASELINE) > 0) {
-                test.add(current, node.flags(BASELINE, Visit::isOrigin));
-            } else {
-                // A new call has no baseline of its own: compare all requests of its root.
-                CallNode root = node.root();
-                test.add(
-                        Arrays.copyOf(current, Math.max(current.length, root.requests(CURRENT))),
-                        new double[root.requests(BASELINE)]);
-            }
-        }
-        double before = nodes.mean(node -> node.share(BASELINE, Visit::isOrigin));
-        double after = nodes.mean(node -> node.share(CURRENT, Visit::isOrigin));
-        int requests = nodes.requests(CURRENT);
-        if (!RankTest.hasEnoughEvents(Math.max(before, after) * requests, requests)
-                || !test.confirms(after - before, nodes.tests())
-                || Math.abs(after - before) < MIN_SHARE
-                || !Figures.differ(before, after, MIN_FACTOR)) {
+                                        !node.allVisits(CURRENT).isEmpty()
+                                                && (node.root().isOnBothSides(RankTest.MIN_VALUES)
+                                                        || isNewAndFails(node)));
+        double before = share(nodes, BASELINE, Visit::isOrigin);
+        double after = share(nodes, CURRENT, Visit::isOrigin);
+        double failed =
+                share(nodes, CURRENT, Visit::isCause) - share(nodes, BASELINE, Visit::isCause);
+        boolean more = after > before;
+        boolean harms = Math.abs(failed) >= Math.abs(after - before) / 2;
+        if (!Figures.differ(before, after, MIN_FACTOR)
+                || (!harms && Math.abs(after - before) < MIN_SHARE)
+                || !isConfirmed(nodes, more)) {
             return Optional.empty();
         }
-        boolean more = after > before;
-        double failed =
-                nodes.mean(
-                        node ->
-                                node.share(CURRENT, Visit::isCause)
-                                        - node.share(BASELINE, Visit::isCause));
+        Optional<Visit> example =
+                Visit.typical(
+                        visits(nodes, CURRENT)
+                                .filter(
+                                        visit ->
+                                                visit.isOrigin() == more
+                                                        && (!harms || visit.isCause() == more))
+                                .toList());
+        boolean isNew =
+                nodes.nodes().stream().allMatch(node -> node.root().allVisits(BASELINE).isEmpty());
         double harm =
                 Math.max(
                         FAILURE * Math.sqrt(Math.max(0, failed)),
                         Difference.HARMLESS * Math.abs(after - before));
-        String handled = more && failed < (after - before) / 2 ? " (handled)" : "";
         return Optional.of(
                 new Difference(
                         more ? Difference.Kind.ERRORS : Difference.Kind.FEWER_ERRORS,
                         nodes.members(),
                         nodes.service(),
-                        Figures.percent(before)
-                                + " → "
+                        (isNew ? "new, " : Figures.percent(before) + " → ")
                                 + Figures.percent(after)
-                                + " failed"
-                                + handled,
+                                + example.filter(Visit::isOrigin)
+                                        .map(ErrorChange::verb)
+                                        .orElse(" failed"),
                         before,
                         after,
                         0,
-                        harm * nodes.reach(requests),
-                        Visit.typical(
-                                nodes.nodes().stream()
-                                        .flatMap(node -> node.visits(CURRENT).stream())
-                                        .filter(visit -> visit.isOrigin() == more)
-                                        .toList())));
+                        harm * nodes.reach(node -> node.totalRequests(CURRENT)),
+                        example));
+    }
+
+    private static String verb(Visit error) {
+        Outcome outcome = error.request().outcome();
+        if (error.isCause() && outcome == Outcome.REFUSED) {
+            return " refused";
+        }
+        return (error.calls().getTimedOut() ? " timed out" : " failed")
+                + (outcome == Outcome.HANDLED ? " (handled)" : "");
+    }
+
+    /** The failures of a request that the baseline hardly has cannot be tested, but are news. */
+    private static boolean isNewAndFails(CallNode node) {
+        return node.root().requests(BASELINE) < RankTest.MIN_VALUES
+                && node.allVisits(BASELINE).stream().noneMatch(Visit::isOrigin)
+                && node.allVisits(CURRENT).stream().filter(Visit::isCause).count()
+                        >= RankTest.MIN_EVENTS;
+    }
+
+    private static boolean isConfirmed(OperationNodes nodes, boolean more) {
+        if (more && nodes.nodes().stream().anyMatch(ErrorChange::isNewAndFails)) {
+            return true;
+        }
+        RankTest test = new RankTest();
+        for (CallNode node : nodes.nodes()) {
+            // A new call has no baseline of its own: compare all requests of its root.
+            CallNode among = node.allVisits(BASELINE).isEmpty() ? node.root() : node;
+            Errors current = Errors.of(node, among, CURRENT);
+            Errors baseline = Errors.of(node, among, BASELINE);
+            test.addShares(
+                    current.effectiveSize(baseline),
+                    current.share(),
+                    baseline.effectiveSize(current),
+                    baseline.share());
+        }
+        long events = visits(nodes, more ? CURRENT : BASELINE).filter(Visit::isOrigin).count();
+        return RankTest.hasEnoughEvents((double) events, (int) visits(nodes, CURRENT).count())
+                && test.confirms(more ? 1 : -1, nodes.tests());
+    }
+
+    private static Stream<Visit> visits(OperationNodes nodes, CallNode.Side side) {
+        return nodes.nodes().stream().flatMap(node -> node.allVisits(side).stream());
+    }
+
+    /** The share of requests with a property, for the current mix of paths. */
+    private static double share(
+            OperationNodes nodes, CallNode.Side side, Predicate<Visit> property) {
+        double having = 0;
+        double all = 0;
+        for (CallNode node : nodes.nodes()) {
+            double share =
+                    node.total(side, visit -> property.test(visit) ? 1 : 0)
+                            / Math.max(1, node.totalRequests(side));
+            having += share * node.totalRequests(CURRENT);
+            all += node.totalRequests(CURRENT);
+        }
+        return having / Math.max(1, all);
+    }
+
+    /**
+     * The estimated errors of a node on one side.
+     *
+     * @param errorWeight the usual weight of a trace with the error; 0 if there is none
+     * @param weight that of any trace
+     */
+    private record Errors(double errors, double requests, double errorWeight, double weight) {
+
+        static Errors of(CallNode node, CallNode among, CallNode.Side side) {
+            double errors = node.total(side, visit -> visit.isOrigin() ? 1 : 0);
+            double requests = among.totalRequests(side);
+            return new Errors(
+                    errors,
+                    Math.max(errors, requests),
+                    node.total(side, visit -> visit.isOrigin() ? visit.weight() : 0)
+                            / Math.max(1, errors),
+                    among.total(side, Visit::weight) / requests);
+        }
+
+        double share() {
+            return errors / requests;
+        }
+
+        /**
+         * The size of a uniform sample that would give the share as precisely. A side without
+         * errors is taken to favour them as the other side does.
+         */
+        double effectiveSize(Errors other) {
+            double ofError =
+                    errors > 0
+                            ? errorWeight
+                            : Math.max(1, weight * other.errorWeight / other.weight);
+            double share = (errors + other.errors) / (requests + other.requests);
+            return requests / ((1 - share) * ofError + share * weight);
+        }
     }
 }

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.summingDouble;
 
 import io.tempo.core.model.TraceId;
+import io.tempo.core.search.Outcome;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceCause;
 
@@ -29,23 +30,37 @@ final class ErrorGroup {
     private final Set<ErrorKey> members = new HashSet<>();
     private final Map<TraceId, Occurrence> byTrace = new LinkedHashMap<>();
 
-    /**
-     * The error in one trace.
-     *
-     * @param weight how many traces this one stands for
-     */
-    record Occurrence(TraceMatch trace, TraceCause error, double weight) {
+    /** The error in one trace. */
+    record Occurrence(WeightedTrace request, TraceCause error) {
+
+        TraceMatch trace() {
+            return request.trace();
+        }
+
+        double weight() {
+            return request.weight();
+        }
+
+        /** What this error did to the request. */
+        Outcome outcome() {
+            if (isCause() || request.outcome() == Outcome.UNDECIDED) {
+                return request.outcome();
+            }
+            return error.getUncertain() ? Outcome.UNDECIDED : Outcome.HANDLED;
+        }
 
         boolean isCause() {
-            return trace.details().cause().filter(error::equals).isPresent();
+            return trace().details().cause().filter(error::equals).isPresent();
         }
 
         long startMillis() {
-            return Figures.unixMillis(trace.startNanos());
+            // Queriers of earlier releases do not send the start of the span.
+            long start = error.getStartTimeUnixNano();
+            return Figures.unixMillis(start == 0 ? trace().startNanos() : start);
         }
 
-        List<String> root() {
-            return List.of(trace.rootService(), Masks.ofName(trace.rootName()));
+        Operation root() {
+            return request.root();
         }
     }
 
@@ -75,10 +90,10 @@ final class ErrorGroup {
         return Math.round(occurrences().stream().mapToDouble(Occurrence::weight).sum());
     }
 
-    long failed() {
+    long requests(Outcome outcome) {
         return Math.round(
                 occurrences().stream()
-                        .filter(Occurrence::isCause)
+                        .filter(one -> one.outcome() == outcome)
                         .mapToDouble(Occurrence::weight)
                         .sum());
     }
@@ -87,8 +102,10 @@ final class ErrorGroup {
     String filter() {
         TraceCause error = occurrences().iterator().next().error();
         List<String> conditions =
-                new ArrayList<>(
-                        List.of("status = error", Masks.operation(key.service(), key.operation())));
+                new ArrayList<>(List.of(Masks.operation(key.service(), key.operation())));
+        if (!error.getFilter().startsWith("status ")) {
+            conditions.addFirst("status = error");
+        }
         if (!error.getFilter().isEmpty()) {
             conditions.add(error.getFilter());
         }
@@ -111,18 +128,23 @@ final class ErrorGroup {
                 mostFrequent(occurrence -> occurrence.error().getMessage()).stream()
                         .map(e -> new ErrorReport.Message(e.getKey(), Math.round(e.getValue())))
                         .toList();
+        List<Map.Entry<String, Double>> peers = mostFrequent(one -> one.error().getPeer());
+        String peer = peers.size() == 1 ? peers.getFirst().getKey() : key.peer();
         return new ErrorReport.Group(
                 key.id(),
                 key.service(),
                 key.operation(),
                 key.exceptionType(),
                 key.code(),
-                key.peer(),
-                title(messages),
+                peer,
+                title(messages, peer),
+                mostFrequent(one -> one.error().getWaitingFor()).getFirst().getKey(),
                 messages.stream().limit(MAX_MESSAGES).toList(),
                 requests(),
-                failed(),
-                requests() - failed(),
+                requests(Outcome.FAILED),
+                requests(Outcome.REFUSED),
+                requests(Outcome.HANDLED),
+                requests(Outcome.UNDECIDED),
                 counts(selection, stepSeconds),
                 newest.getLast().startMillis(),
                 newest.getFirst().startMillis(),
@@ -134,7 +156,7 @@ final class ErrorGroup {
                 newest.stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList());
     }
 
-    private String title(List<ErrorReport.Message> messages) {
+    private String title(List<ErrorReport.Message> messages, String peer) {
         String first = messages.getFirst().text();
         if (messages.size() == 1) {
             return first;
@@ -142,9 +164,10 @@ final class ErrorGroup {
         if (!key.message().isEmpty()) {
             return key.message();
         }
-        // Messages that are made from a code differ only in the path after the host.
-        int host = first.indexOf(" " + key.peer());
-        return host < 0 ? first : first.substring(0, host + 1 + key.peer().length());
+        // Messages that are made from a code differ only in the address and the path.
+        TraceCause error = occurrences().iterator().next().error();
+        int host = error.getMessage().indexOf(" " + error.getPeer());
+        return host < 0 ? first : error.getMessage().substring(0, host + 1) + peer;
     }
 
     private List<Long> counts(Selection selection, long stepSeconds) {
@@ -166,9 +189,9 @@ final class ErrorGroup {
                 .toList();
     }
 
-    private static ErrorReport.Root root(Map.Entry<List<String>, Double> root) {
+    private static ErrorReport.Root root(Map.Entry<Operation, Double> root) {
         return new ErrorReport.Root(
-                root.getKey().getFirst(), root.getKey().getLast(), Math.round(root.getValue()));
+                root.getKey().service(), root.getKey().name(), Math.round(root.getValue()));
     }
 
     private static ErrorReport.Example example(Occurrence occurrence) {

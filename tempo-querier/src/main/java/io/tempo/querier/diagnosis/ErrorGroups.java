@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import io.tempo.core.search.DetailsHint;
-import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.Outcome;
 import io.tempo.core.tempopb.TraceCause;
 
 import java.util.ArrayList;
@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Groups the errors in a selection of traces by where and how they began. Not thread-safe. */
 public final class ErrorGroups {
@@ -24,31 +25,32 @@ public final class ErrorGroups {
     private static final int MAX_MESSAGES_APART = 8;
 
     private static final String ANY_ERROR = "{ status = error }";
-    private static final String FAILED_REQUEST =
-            "{ status = error && (nestedSetParent < 0 || kind = consumer) }";
 
     private final TraceSource source;
     private final Selection selection;
     private final List<Sample> samples;
+    private final List<WeightedTrace> traces;
     private final List<ErrorGroup> groups;
 
     private ErrorGroups(TraceSource source, Selection selection, List<Sample> samples) {
         this.source = source;
         this.selection = selection;
         this.samples = samples;
-        this.groups = group(samples);
+        this.traces = samples.stream().map(WeightedTrace::in).flatMap(List::stream).toList();
+        this.groups = group(traces);
     }
 
     /** Searches for the errors. */
     public static ErrorGroups find(TraceSource source, Selection selection)
             throws InterruptedException {
         Sample all = sample(source, selection, ANY_ERROR, 0);
-        long causes = all.traces().stream().filter(t -> t.details().cause().isPresent()).count();
+        long causes =
+                all.traces().stream().filter(t -> t.details().outcome() == Outcome.FAILED).count();
         if (!all.size().sampled() || 2 * causes >= all.traces().size()) {
             return new ErrorGroups(source, selection, List.of(all));
         }
         // Failed requests get a sample of their own, or frequent handled errors would hide them.
-        Sample failed = sample(source, selection, FAILED_REQUEST, all.dataShare());
+        Sample failed = sample(source, selection, WeightedTrace.FAILED, all.dataShare());
         return new ErrorGroups(source, selection, List.of(failed, all.without(failed)));
     }
 
@@ -61,15 +63,13 @@ public final class ErrorGroups {
                 minDataShare);
     }
 
-    private static List<ErrorGroup> group(List<Sample> samples) {
+    private static List<ErrorGroup> group(List<WeightedTrace> traces) {
         Map<ErrorKey, ErrorGroup> byKey = new LinkedHashMap<>();
-        for (Sample sample : samples) {
-            for (TraceMatch trace : sample.traces()) {
-                for (TraceCause error : ErrorKey.errorsOf(trace)) {
-                    ErrorKey key = ErrorKey.of(error);
-                    byKey.computeIfAbsent(key, ErrorGroup::new)
-                            .add(key, new ErrorGroup.Occurrence(trace, error, sample.weight()));
-                }
+        for (WeightedTrace request : traces) {
+            for (TraceCause error : ErrorKey.errorsOf(request.trace())) {
+                ErrorKey key = ErrorKey.of(error);
+                byKey.computeIfAbsent(key, ErrorGroup::new)
+                        .add(key, new ErrorGroup.Occurrence(request, error));
             }
         }
         List<ErrorGroup> groups = new ArrayList<>();
@@ -89,11 +89,18 @@ public final class ErrorGroups {
     }
 
     private static List<ErrorGroup> sorted(List<ErrorGroup> groups) {
-        record Counted(ErrorGroup group, long failed, long requests) {}
+        record Counted(ErrorGroup group, long failed, long refused, long requests) {}
         return groups.stream()
-                .map(group -> new Counted(group, group.failed(), group.requests()))
+                .map(
+                        group ->
+                                new Counted(
+                                        group,
+                                        group.requests(Outcome.FAILED),
+                                        group.requests(Outcome.REFUSED),
+                                        group.requests()))
                 .sorted(
                         Comparator.comparingLong(Counted::failed)
+                                .thenComparingLong(Counted::refused)
                                 .thenComparingLong(Counted::requests)
                                 .reversed())
                 .map(Counted::group)
@@ -102,23 +109,17 @@ public final class ErrorGroups {
 
     /** The groups, with their counts in steps of this length. */
     public ErrorReport report(long stepSeconds) {
-        int traces = 0;
-        double total = 0;
-        double failed = 0;
-        for (Sample sample : samples) {
-            traces += sample.traces().size();
-            for (TraceMatch trace : sample.traces()) {
-                total += sample.weight();
-                failed += trace.details().cause().isPresent() ? sample.weight() : 0;
-            }
-        }
+        long total = Math.round(traces.stream().mapToDouble(WeightedTrace::weight).sum());
         return new ErrorReport(
-                Math.round(failed),
-                Math.round(total) - Math.round(failed),
+                requests(Outcome.FAILED),
+                requests(Outcome.REFUSED),
+                requests(Outcome.HANDLED),
+                requests(Outcome.UNDECIDED),
                 new SampleSize(
-                        traces,
-                        Math.round(total),
-                        samples.stream().anyMatch(one -> one.size().sampled())),
+                        traces.size(),
+                        total,
+                        total > traces.size()
+                                || samples.stream().anyMatch(one -> one.size().sampled())),
                 selection.startSeconds() * 1000,
                 stepSeconds * 1000,
                 groups.stream()
@@ -126,7 +127,19 @@ public final class ErrorGroups {
                         .map(group -> group.describe(selection, stepSeconds))
                         .toList(),
                 Math.max(0, groups.size() - MAX_GROUPS),
-                samples.stream().flatMap(sample -> sample.warnings().stream()).distinct().toList());
+                Stream.concat(
+                                samples.stream().flatMap(sample -> sample.warnings().stream()),
+                                WeightedTrace.samplingNote(traces).stream())
+                        .distinct()
+                        .toList());
+    }
+
+    private long requests(Outcome outcome) {
+        return Math.round(
+                traces.stream()
+                        .filter(one -> one.outcome() == outcome)
+                        .mapToDouble(WeightedTrace::weight)
+                        .sum());
     }
 
     /** Searches for who is hit by the group with an id; empty if there is no such group. */

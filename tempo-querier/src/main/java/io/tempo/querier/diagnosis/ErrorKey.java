@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis;
 
 import com.google.common.hash.Hashing;
 
+import io.tempo.core.search.Peers;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceCause;
 
@@ -31,7 +32,7 @@ record ErrorKey(
                 Masks.ofName(error.getName()),
                 error.getExceptionType(),
                 error.getCode(),
-                error.getPeer(),
+                Peers.masked(error.getPeer()),
                 error.getMessageField().isEmpty() ? "" : Masks.ofMessage(error.getMessage()));
     }
 

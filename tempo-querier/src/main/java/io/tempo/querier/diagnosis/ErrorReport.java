@@ -5,13 +5,14 @@ import java.util.List;
 /**
  * The errors in a selection of traces. All counts are of traces, and estimates if it is sampled.
  *
- * @param failedRequests traces with a cause
- * @param handledRequests traces with only other errors
+ * @param failedRequests this and the next three: by {@link io.tempo.core.search.Outcome}
  * @param groups those that make requests fail first, then the most frequent
  */
 public record ErrorReport(
         long failedRequests,
+        long refusedRequests,
         long handledRequests,
+        long undecidedRequests,
         SampleSize sample,
         long startUnixMs,
         long stepMs,
@@ -23,8 +24,10 @@ public record ErrorReport(
      * Errors that began in one operation, with the same type, code, host and masked message.
      *
      * @param message masked where the messages differ
-     * @param failed requests of which it is the cause
-     * @param handled the other requests that have it
+     * @param waitingFor of a time-out, the operation that it most often waited for; else ""
+     * @param failed failed requests of which it is the cause; likewise {@code refused}
+     * @param handled requests that got over it
+     * @param undecided the other requests that have it
      * @param counts requests in each step of the report
      * @param query TraceQL that finds its spans
      * @param examples the newest
@@ -37,10 +40,13 @@ public record ErrorReport(
             String code,
             String peer,
             String message,
+            String waitingFor,
             List<Message> messages,
             long requests,
             long failed,
+            long refused,
             long handled,
+            long undecided,
             List<Long> counts,
             long firstUnixMs,
             long lastUnixMs,

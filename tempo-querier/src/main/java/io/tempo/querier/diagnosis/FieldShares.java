@@ -22,6 +22,9 @@ import java.util.Set;
 /** Counts in how many traces of a sample each value of an attribute occurs, by service. */
 final class FieldShares {
 
+    static final int SAMPLE_SIZE = 500;
+    static final int SPANS_PER_TRACE = 50;
+
     private static final int MAX_VALUES = 5;
     private static final int MAX_VALUE_LENGTH = 200;
 
@@ -43,14 +46,19 @@ final class FieldShares {
      * The fields of the requests that are hit; those without a role only if they are distinctive.
      */
     static List<ErrorImpact.Field> compare(
-            List<ErrorPaths.Field> fields, Sample hit, Sample others) {
+            List<ExamplePaths.Field> fields, Sample hit, Sample others) {
         FieldShares ofHit = new FieldShares(hit);
         FieldShares ofOthers = new FieldShares(others);
+        double weight =
+                WeightedTrace.in(hit).stream()
+                        .mapToDouble(WeightedTrace::weight)
+                        .average()
+                        .orElse(1);
         List<ErrorImpact.Field> compared = new ArrayList<>();
-        for (ErrorPaths.Field field : fields) {
+        for (ExamplePaths.Field field : fields) {
             for (Place place : ofHit.values.keySet()) {
                 if (place.key().equals(field.key())) {
-                    ErrorImpact.Field one = ofHit.compare(field, place, ofOthers, hit.weight());
+                    ErrorImpact.Field one = ofHit.compare(field, place, ofOthers, weight);
                     if (one.distinctive() || field.role() != FieldRole.OTHER) {
                         compared.add(one);
                     }
@@ -65,7 +73,7 @@ final class FieldShares {
         Set<Map.Entry<Place, AnyValue>> seen = new HashSet<>();
         for (SpanSetMatch set : trace.spanSets()) {
             for (SpanMatch span : set.spans()) {
-                String service = ErrorPaths.textOf(span.attributes(), TraceTable.SERVICE_NAME);
+                String service = ExamplePaths.textOf(span.attributes(), TraceTable.SERVICE_NAME);
                 for (KeyValue attribute : span.attributes()) {
                     Place place = new Place(service, attribute.getKey());
                     AnyValue value = attribute.getValue();
@@ -80,7 +88,7 @@ final class FieldShares {
     }
 
     private ErrorImpact.Field compare(
-            ErrorPaths.Field field, Place place, FieldShares others, double weight) {
+            ExamplePaths.Field field, Place place, FieldShares others, double weight) {
         Multiset<AnyValue> counts = values.get(place);
         List<AnyValue> distinctive =
                 counts.elementSet().stream()

@@ -3,6 +3,9 @@ package io.tempo.querier.diagnosis;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.function.ToDoubleFunction;
 
 /** Quantiles, and numbers as answers show them. */
 final class Figures {
@@ -16,6 +19,20 @@ final class Figures {
         double[] sorted = values.clone();
         Arrays.sort(sorted);
         return sorted.length == 0 ? 0 : sorted[(int) Math.ceil(q * (sorted.length - 1) - 0.5)];
+    }
+
+    /** The quantile of a figure among all requests that some traces stand for; 0 of none. */
+    static double quantile(
+            Collection<WeightedTrace> traces, ToDoubleFunction<WeightedTrace> figure, double q) {
+        double below = q * traces.stream().mapToDouble(WeightedTrace::weight).sum();
+        for (WeightedTrace trace :
+                traces.stream().sorted(Comparator.comparingDouble(figure)).toList()) {
+            below -= trace.weight();
+            if (below <= 0) {
+                return figure.applyAsDouble(trace);
+            }
+        }
+        return 0;
     }
 
     static double median(double[] values) {

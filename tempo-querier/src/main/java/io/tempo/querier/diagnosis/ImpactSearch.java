@@ -1,7 +1,5 @@
 package io.tempo.querier.diagnosis;
 
-import static java.util.stream.Collectors.joining;
-
 import io.tempo.core.search.DetailsHint;
 import io.tempo.core.search.TraceMatch;
 
@@ -16,8 +14,6 @@ import java.util.stream.Stream;
 /** Compares the requests that have an error with others of the same root operations. */
 final class ImpactSearch {
 
-    private static final int SAMPLE_SIZE = 500;
-    private static final int SPANS_PER_TRACE = 50;
     private static final int EXAMPLES = 3;
     private static final int DISTINCTIVE_IN_TEXT = 3;
 
@@ -33,12 +29,21 @@ final class ImpactSearch {
 
     ErrorImpact run(long stepSeconds) throws InterruptedException {
         ErrorReport.Group described = group.describe(selection, stepSeconds);
-        ErrorPaths paths = paths();
+        ExamplePaths paths = paths();
         Sample hit = sample(selection.spans(group.filter()), paths, group::isIn);
         // Not within the selection, which often has only failed requests.
         Selection sameRoots =
                 new Selection(
-                        rootFilter(described.roots()),
+                        WeightedTrace.withRoots(
+                                described.roots().stream()
+                                        .map(
+                                                root ->
+                                                        new Operation(
+                                                                root.service(),
+                                                                root.operation(),
+                                                                "",
+                                                                false))
+                                        .toList()),
                         selection.startSeconds(),
                         selection.endSeconds());
         Sample others = sample(sameRoots, paths, Predicate.not(group::isIn));
@@ -58,14 +63,15 @@ final class ImpactSearch {
     }
 
     /** From the newest example of each root operation, then from other new ones. */
-    private ErrorPaths paths() throws InterruptedException {
-        Set<List<String>> roots = new HashSet<>();
+    private ExamplePaths paths() throws InterruptedException {
+        Set<Operation> roots = new HashSet<>();
         List<ErrorGroup.Occurrence> firsts = new ArrayList<>();
         List<ErrorGroup.Occurrence> rest = new ArrayList<>();
         for (ErrorGroup.Occurrence occurrence : group.newest()) {
             (roots.add(occurrence.root()) ? firsts : rest).add(occurrence);
         }
-        ErrorPaths paths = new ErrorPaths(group.key());
+        ExamplePaths paths = new ExamplePaths();
+        paths.add(group.key());
         for (ErrorGroup.Occurrence example :
                 Stream.concat(firsts.stream(), rest.stream()).limit(EXAMPLES).toList()) {
             paths.add(
@@ -75,27 +81,15 @@ final class ImpactSearch {
         return paths;
     }
 
-    private static String rootFilter(List<ErrorReport.Root> roots) {
-        return roots.stream()
-                .map(
-                        root ->
-                                "rootServiceName = "
-                                        + Masks.literal(root.service())
-                                        + " && "
-                                        + Masks.condition("rootName", root.operation()))
-                .collect(joining(") || (", "{ (", ") }"));
-    }
-
-    private Sample sample(Selection traces, ErrorPaths paths, Predicate<TraceMatch> wanted)
+    private Sample sample(Selection traces, ExamplePaths paths, Predicate<TraceMatch> wanted)
             throws InterruptedException {
-        String select =
-                Stream.concat(
-                                Stream.of("resource.service.name"),
-                                paths.fields().stream().map(ErrorPaths.Field::text))
-                        .collect(joining(", ", " | select(", ")"));
-        Selection spans = traces.spans(paths.filter(), select);
+        Selection spans = traces.spans(paths.filter(), paths.select());
         Sample.Request request =
-                new Sample.Request(spans, DetailsHint.ERRORS, SAMPLE_SIZE, SPANS_PER_TRACE);
+                new Sample.Request(
+                        spans,
+                        DetailsHint.ERRORS,
+                        FieldShares.SAMPLE_SIZE,
+                        FieldShares.SPANS_PER_TRACE);
         return Sample.ofSomeData(source, request, 1).where(wanted);
     }
 

@@ -16,7 +16,11 @@ final class Masks {
                     "(?i)\\b(?:status|code|http)[ :=]{1,3}\\d{1,5}\\b|(\\w++(?:[.@-]\\w++){0,16})");
 
     private static final Pattern ID_IN_PATH =
-            Pattern.compile("(?<=/)(?:\\d++|(?=[a-fA-F-]{0,32}\\d)[0-9a-fA-F-]{16,}+)(?=/|$)");
+            Pattern.compile("(?<=/)(?:\\d++|(?=[a-fA-F-]{0,32}\\d)[0-9a-fA-F-]{16,}+)(?=[/?]|$)");
+
+    private static final Pattern URL_QUERY = Pattern.compile("(?s)(?<=[\\w/])\\?[\\w%$].*");
+    private static final Pattern ADDRESS_IN_URL =
+            Pattern.compile("(?<=//)(?!127\\.)\\d++(?:\\.\\d++){3}(?=[:/]|$)");
 
     private static final Pattern PLACEHOLDER = Pattern.compile(NUMBER + "|" + ID + "|…$");
     private static final Pattern SPECIAL = Pattern.compile("[\\\\.+*?()|\\[\\]{}^$]");
@@ -41,9 +45,13 @@ final class Masks {
         return Character.isDigit(c) || c == '@';
     }
 
-    /** The name of a span with the ids in its path masked: "GET /users/39" has one. */
+    /** The name of a span with the ids, the IP address and the query of its URL masked. */
     static String ofName(String name) {
-        return name.indexOf('/') < 0 ? name : ID_IN_PATH.matcher(name).replaceAll(ID);
+        if (name.indexOf('/') < 0) {
+            return name;
+        }
+        String masked = URL_QUERY.matcher(name).replaceFirst("?…");
+        return ID_IN_PATH.matcher(ADDRESS_IN_URL.matcher(masked).replaceAll(ID)).replaceAll(ID);
     }
 
     /**

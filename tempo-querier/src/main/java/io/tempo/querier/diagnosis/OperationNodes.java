@@ -16,10 +16,10 @@ import java.util.function.ToDoubleFunction;
  * the other side, and the figures of both sides are weighted by the current requests.
  *
  * @param nodes the one with most current requests first
- * @param allRequests the traces of the current side
+ * @param allRequests the estimated requests of the current side
  * @param tests how many operations are tested with this one
  */
-record OperationNodes(List<CallNode> nodes, int allRequests, int tests) {
+record OperationNodes(List<CallNode> nodes, double allRequests, int tests) {
 
     OperationNodes {
         nodes = nodes.stream().sorted(Comparator.comparingInt(n -> -n.requests(CURRENT))).toList();
@@ -88,7 +88,8 @@ record OperationNodes(List<CallNode> nodes, int allRequests, int tests) {
     }
 
     /** Grows slowly with the share of traffic, so that a rare request that broke still leads. */
-    double reach(double requests) {
+    double reach(ToDoubleFunction<CallNode> requestsOfNode) {
+        double requests = nodes.stream().mapToDouble(requestsOfNode).sum();
         return Math.pow(Math.min(1, requests / allRequests), 0.25);
     }
 }

@@ -16,7 +16,7 @@ final class RankTest {
     /** With fewer values on a side, or fewer rare events, the score is far from normal. */
     static final int MIN_VALUES = 3;
 
-    private static final int MIN_EVENTS = 5;
+    static final int MIN_EVENTS = 5;
 
     /** Even few tests ask for a score of 3.5, since requests are not independent of each other. */
     private static final int MIN_TESTS = 23;
@@ -56,6 +56,18 @@ final class RankTest {
         double pairs = (double) a.length * b.length;
         excess += weight * (rankSum - a.length * (all + 1) / 2);
         variance += weight * weight * pairs / 12 * (all + 1 - ties / (all * (all - 1)));
+        return this;
+    }
+
+    /** Adds a stratum of values that are 0 or 1, by their numbers and their shares of ones. */
+    RankTest addShares(double current, double currentShare, double baseline, double baselineShare) {
+        double all = current + baseline;
+        if (current > 0 && baseline > 0 && all > 1) {
+            double share = (current * currentShare + baseline * baselineShare) / all;
+            double pairs = current * baseline / (all + 1);
+            excess += pairs * (currentShare - baselineShare) / 2;
+            variance += pairs * all * all * share * (1 - share) / (4 * (all + 1) * (all - 1));
+        }
         return this;
     }
 

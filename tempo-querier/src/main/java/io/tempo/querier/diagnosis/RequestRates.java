@@ -3,8 +3,6 @@ package io.tempo.querier.diagnosis;
 import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
-import io.tempo.core.search.TraceMatch;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -23,7 +21,7 @@ final class RequestRates {
 
     private RequestRates() {}
 
-    static List<Difference> in(CallTree tree, Sample current, Sample baseline) {
+    static List<Difference> in(CallTree tree, Traffic current, Traffic baseline) {
         double now = observedMinutes(current);
         double then = observedMinutes(baseline);
         if (now == 0 || then == 0) {
@@ -31,11 +29,12 @@ final class RequestRates {
         }
         List<Difference> found = new ArrayList<>();
         for (CallNode root : tree.nodes().stream().filter(CallNode::isRoot).toList()) {
-            double before = root.requests(BASELINE) / then;
-            double after = root.requests(CURRENT) / now;
+            double before = root.totalRequests(BASELINE) / then;
+            double after = root.totalRequests(CURRENT) / now;
             // At equal rates, the share of the current requests is binomial.
             double requests = root.requests(CURRENT) + root.requests(BASELINE);
-            double p = now / (now + then);
+            double seenNow = now * drawnShare(root, CURRENT, current);
+            double p = seenNow / (seenNow + then * drawnShare(root, BASELINE, baseline));
             double score =
                     (root.requests(CURRENT) - requests * p) / Math.sqrt(requests * p * (1 - p));
             if (Math.abs(score) >= SIGNIFICANT && Figures.differ(before, after, MIN_FACTOR)) {
@@ -60,12 +59,18 @@ final class RequestRates {
         return found;
     }
 
+    private static double drawnShare(CallNode root, CallNode.Side side, Traffic traffic) {
+        return root.requests(side) > 0
+                ? root.requests(side) / root.totalRequests(side)
+                : traffic.size().traces() / traffic.requests();
+    }
+
     /** From the first trace to the last, since data may cover only a part of a time range. */
-    private static double observedMinutes(Sample sample) {
+    private static double observedMinutes(Traffic traffic) {
         LongSummaryStatistics starts =
-                sample.traces().stream().mapToLong(TraceMatch::startNanos).summaryStatistics();
-        return starts.getCount() < 2
-                ? 0
-                : (starts.getMax() - starts.getMin()) / 60e9 * sample.share();
+                traffic.traces().stream()
+                        .mapToLong(one -> one.trace().startNanos())
+                        .summaryStatistics();
+        return starts.getCount() < 2 ? 0 : (starts.getMax() - starts.getMin()) / 60e9;
     }
 }

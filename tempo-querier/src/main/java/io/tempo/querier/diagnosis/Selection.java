@@ -73,6 +73,11 @@ public record Selection(String query, long startSeconds, long endSeconds) {
         return new Selection(spans, startSeconds, endSeconds);
     }
 
+    /** Whether {@link #spans} can use the query as an operand. */
+    boolean canBeNarrowed() {
+        return parses("(" + query + ") && ({ })") || parses("((" + query + ") && { }) | { }");
+    }
+
     private static boolean parses(String query) {
         try {
             TraceQl.parse(query);

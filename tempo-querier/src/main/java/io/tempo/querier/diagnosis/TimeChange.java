@@ -11,10 +11,24 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Tests whether the self time of an operation changed: its median, or its share of slow calls. */
+/** Tests whether a time of an operation changed: its median, or its share of slow calls. */
 final class TimeChange {
 
+    /** The time of a call that is compared. */
+    enum Measure {
+        SELF,
+        /** From the end of a producer's span to the start of its consumer's. */
+        QUEUED;
+
+        double of(Visit visit) {
+            return this == SELF ? visit.selfMillisPerCall() : visit.queuedMillisPerCall();
+        }
+    }
+
     private static final double MIN_FACTOR = 1.5;
+
+    /** A smaller factor is enough if the request changes by this share. */
+    private static final double LARGE_SHARE_OF_REQUEST = 0.2;
 
     /** A change must be this share of the request; and so long, unless it doubles the request. */
     private static final double MIN_SHARE_OF_REQUEST = 0.03;
@@ -27,12 +41,14 @@ final class TimeChange {
     private static final int MIN_SLOW_CALLS = 3;
 
     private final OperationNodes nodes;
+    private final Measure measure;
     private final boolean needsProof;
     private final double before;
     private final RankTest ranks = new RankTest();
     private final RatioTest ratios = new RatioTest();
 
-    private TimeChange(OperationNodes nodes, boolean needsProof) {
+    private TimeChange(OperationNodes nodes, Measure measure, boolean needsProof) {
+        this.measure = measure;
         this.needsProof = needsProof;
         this.nodes = nodes;
         this.before = nodes.mean(node -> Figures.median(times(node, BASELINE)));
@@ -43,21 +59,33 @@ final class TimeChange {
     }
 
     /** The change, if chance does not explain it. */
-    static Optional<Difference> of(OperationNodes operation) {
-        return find(operation, true);
+    static Optional<Difference> of(OperationNodes operation, Measure measure) {
+        return find(operation, measure, true);
     }
 
     /** The change, if there probably is one: no finding, but a hint at whose fault another is. */
     static Optional<Difference> likely(OperationNodes operation) {
-        return find(operation, false);
+        return find(operation, Measure.SELF, false);
     }
 
-    private static Optional<Difference> find(OperationNodes operation, boolean needsProof) {
-        OperationNodes nodes = operation.pooled().where(node -> node.isOnBothSides(1));
+    private static Optional<Difference> find(
+            OperationNodes operation, Measure measure, boolean needsProof) {
+        OperationNodes nodes =
+                operation
+                        .pooled()
+                        .where(
+                                node ->
+                                        node.isOnBothSides(1)
+                                                && (measure == Measure.SELF
+                                                        || node.sum(CURRENT, measure::of)
+                                                                        + node.sum(
+                                                                                BASELINE,
+                                                                                measure::of)
+                                                                > 0));
         if (nodes.requests(CURRENT) < 2) {
             return Optional.empty();
         }
-        TimeChange change = new TimeChange(nodes, needsProof);
+        TimeChange change = new TimeChange(nodes, measure, needsProof);
         return change.ofMedian().or(change::ofSlowCalls);
     }
 
@@ -71,7 +99,14 @@ final class TimeChange {
                                 })
                         .toArray();
         double after = Math.max(0, before + Figures.median(shifts));
-        if (!isConfirmed(ranks, after - before) || !Figures.differ(before, after, MIN_FACTOR)) {
+        boolean isLarge =
+                Figures.differ(before, after, MIN_FACTOR)
+                        || (measure == Measure.SELF
+                                && Math.abs(after - before) * calls(BASELINE)
+                                        >= Math.max(
+                                                MIN_MILLIS,
+                                                LARGE_SHARE_OF_REQUEST * nodes.requestMillis()));
+        if (!isLarge || !isConfirmed(ranks, after - before)) {
             return Optional.empty();
         }
         return difference(
@@ -86,12 +121,12 @@ final class TimeChange {
             // A limit that was taken from the baseline alone would favour it.
             double[] both = Doubles.concat(times(node, BASELINE), times(node, CURRENT));
             double limit = SLOW_FACTOR * Figures.median(both);
-            Predicate<Visit> isSlow = visit -> visit.selfMillisPerCall() > limit;
+            Predicate<Visit> isSlow = visit -> measure.of(visit) > limit;
             test.add(node.flags(CURRENT, isSlow), node.flags(BASELINE, isSlow));
             expected += node.share(BASELINE, isSlow) * node.requests(CURRENT);
             node.visits(CURRENT).stream().filter(isSlow).forEach(slow::add);
         }
-        double after = Visit.typical(slow).map(Visit::selfMillisPerCall).orElse(0.0);
+        double after = Visit.typical(slow, measure::of).map(measure::of).orElse(0.0);
         if (slow.size() < Math.max(MIN_SLOW_CALLS, 2 * expected)
                 || after < SLOW_FACTOR * before
                 || !isConfirmed(test, 1)) {
@@ -122,14 +157,15 @@ final class TimeChange {
      */
     private Optional<Difference> difference(
             double after, double share, double clarity, String when, List<Visit> examples) {
-        double calls = nodes.mean(node -> node.sum(CURRENT, Visit::count) / node.requests(CURRENT));
-        double delta = (after - before) * calls * share;
+        double delta = (after - before) * calls(CURRENT) * share;
         if (Math.abs(delta) < Math.min(MIN_MILLIS, nodes.requestMillis())
                 || nodes.shareOfRequest(delta) < MIN_SHARE_OF_REQUEST) {
             return Optional.empty();
         }
         double importance =
-                nodes.shareOfRequest(delta) * clarity * nodes.reach(nodes.requests(CURRENT));
+                nodes.shareOfRequest(delta)
+                        * clarity
+                        * nodes.reach(node -> node.totalRequests(CURRENT));
         return Optional.of(
                 new Difference(
                         delta > 0 ? Difference.Kind.SLOWER : Difference.Kind.FASTER,
@@ -140,17 +176,24 @@ final class TimeChange {
                         after,
                         delta,
                         delta > 0 ? importance : importance * Difference.HARMLESS,
-                        Visit.typical(examples)));
+                        Visit.typical(examples, measure::of)));
+    }
+
+    private double calls(CallNode.Side side) {
+        return nodes.mean(node -> node.sum(side, Visit::count) / node.requests(side));
     }
 
     private String where() {
+        if (measure == Measure.QUEUED) {
+            return " of waiting in the queue";
+        }
         if (nodes.first().operation().isEdge()) {
             return " between the services";
         }
         return nodes.first().children().isEmpty() ? "" : " of self time";
     }
 
-    private static double[] times(CallNode node, CallNode.Side side) {
-        return node.values(side, Visit::selfMillisPerCall);
+    private double[] times(CallNode node, CallNode.Side side) {
+        return node.values(side, measure::of);
     }
 }

@@ -54,7 +54,7 @@ final class TreeRows {
     }
 
     private static double totalMillis(CallNode node) {
-        return node.sum(CURRENT, Visit::totalMillis) + node.sum(BASELINE, Visit::totalMillis);
+        return node.total(CURRENT, Visit::totalMillis) + node.total(BASELINE, Visit::totalMillis);
     }
 
     private void add(CallNode node) {
@@ -75,20 +75,20 @@ final class TreeRows {
     }
 
     private static double selfMillis(CallNode node, CallNode.Side side) {
-        return node.sum(side, Visit::selfMillis) / Math.max(1, node.root().requests(side));
+        return node.total(side, Visit::selfMillis) / Math.max(1, node.root().totalRequests(side));
     }
 
     private static ChangeReport.Stats stats(CallNode node, CallNode.Side side) {
-        if (node.requests(side) == 0) {
+        if (node.allVisits(side).isEmpty()) {
             return null;
         }
-        int requests = node.root().requests(side);
-        double calls = node.sum(side, Visit::count);
+        double requests = node.root().totalRequests(side);
+        double calls = node.total(side, Visit::count);
         return new ChangeReport.Stats(
-                node.requests(side),
+                node.allVisits(side).size(),
                 Figures.rounded(calls / requests),
                 Figures.rounded(selfMillis(node, side)),
-                Figures.rounded(node.sum(side, Visit::totalMillis) / requests),
-                Figures.rounded(node.sum(side, visit -> visit.calls().getFailed()) / calls));
+                Figures.rounded(node.total(side, Visit::totalMillis) / requests),
+                Figures.rounded(node.total(side, visit -> visit.calls().getFailed()) / calls));
     }
 }

@@ -7,28 +7,42 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.ToDoubleFunction;
 
 /** The calls that one trace makes of one node of a {@link CallTree}. */
-record Visit(TraceId trace, TraceCall calls) {
+record Visit(WeightedTrace request, TraceCall calls) {
+
+    TraceId trace() {
+        return request.trace().traceId();
+    }
+
+    double weight() {
+        return request.weight();
+    }
 
     /** Joins two entries of a trace that belong to the same node. */
     Visit plus(TraceCall other) {
         TraceCall shown =
                 other.getCause() || (other.getOrigin() && !calls.getOrigin()) ? other : calls;
         return new Visit(
-                trace,
+                request,
                 shown.toBuilder()
                         .setCount(calls.getCount() + other.getCount())
                         .setFailed(calls.getFailed() + other.getFailed())
                         .setSelfNanos(calls.getSelfNanos() + other.getSelfNanos())
+                        .setQueuedNanos(calls.getQueuedNanos() + other.getQueuedNanos())
                         .setTotalNanos(calls.getTotalNanos() + other.getTotalNanos())
                         .build());
     }
 
     /** The visit with the median self time. */
     static Optional<Visit> typical(List<Visit> visits) {
+        return typical(visits, Visit::selfMillis);
+    }
+
+    static Optional<Visit> typical(List<Visit> visits, ToDoubleFunction<Visit> figure) {
         return visits.stream()
-                .sorted(Comparator.comparingDouble(Visit::selfMillis))
+                .sorted(Comparator.comparingDouble(figure))
                 .skip(visits.size() / 2)
                 .findFirst();
     }
@@ -55,12 +69,16 @@ record Visit(TraceId trace, TraceCall calls) {
         return selfMillis() / count();
     }
 
+    double queuedMillisPerCall() {
+        return Figures.millis(calls.getQueuedNanos()) / count();
+    }
+
     double totalMillis() {
         return Figures.millis(calls.getTotalNanos());
     }
 
     ChangeReport.Example example() {
         return new ChangeReport.Example(
-                trace.toHex(), HexFormat.of().toHexDigits(calls.getSpanID()));
+                trace().toHex(), HexFormat.of().toHexDigits(calls.getSpanID()));
     }
 }

@@ -5,6 +5,7 @@ import static io.tempo.querier.diagnosis.SpanSource.Call.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 
 import org.junit.jupiter.api.Test;
@@ -31,11 +32,16 @@ class ChangesTest {
         return new SpanSource().add(BEFORE, count, page(5, 1, 1, 1));
     }
 
+    private static List<String> findings(Call before, Call now) throws Exception {
+        return findings(new SpanSource().add(BEFORE, 20, before).add(NOW, 20, now));
+    }
+
     private static List<String> findings(SpanSource source) throws Exception {
         return Changes.between(
                         source,
                         Selection.of("", NOW, NOW + 99),
-                        Selection.of("", BEFORE, BEFORE + 99))
+                        Selection.of("", BEFORE, BEFORE + 99),
+                        true)
                 .findings()
                 .stream()
                 .map(finding -> finding.service() + " | " + finding.text())
@@ -98,7 +104,7 @@ class ChangesTest {
     @Test
     void handledErrorsComeAfterSlowerCalls() throws Exception {
         Call before = server("web", 5, client("web", 1));
-        Call now = server("web", 50, client("web", 1).failing("miss"));
+        Call now = server("web", 50, client("web", 1).failing("miss")).ok();
         assertThat(findings(new SpanSource().add(BEFORE, 20, before).add(NOW, 20, now)))
                 .containsExactly(
                         "web | web serve: 5 ms → 50 ms of self time",
@@ -127,5 +133,107 @@ class ChangesTest {
     void muchMoreTrafficIsAFinding() throws Exception {
         assertThat(findings(usual(30).add(NOW, 300, page(5, 1, 1, 1))))
                 .containsExactly("web | web serve: 31 → 301 requests a minute");
+    }
+
+    @Test
+    void aFifthOfTheRequestIsAFindingWhateverTheFactor() throws Exception {
+        assertThat(
+                        findings(
+                                server("web", 50, client("web", 500)),
+                                server("web", 50, client("web", 700))))
+                .containsExactly("web | web GET: 500 ms → 700 ms");
+    }
+
+    @Test
+    void fewFailuresAmongManyRequestsAreAFindingOnlyIfTheyAreNew() throws Exception {
+        Call page = server("web", 5);
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, 3000, page)
+                        .add(NOW, 2980, page)
+                        .add(NOW, 20, page.failing("disk full"));
+        assertThat(findings(source))
+                .singleElement()
+                .asString()
+                .matches("web . web serve: 0% → 0\\.[67]\\d?% failed");
+        assertThat(findings(source.add(BEFORE, 9, page.failing("disk full")))).isEmpty();
+    }
+
+    @Test
+    void aRareOrNewRouteThatFailsIsAFinding() throws Exception {
+        Call page = server("web", 5);
+        Call checkout = page.named("checkout");
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, 10_000, page)
+                        .add(NOW, 10_000, page)
+                        .add(NOW, 20, checkout)
+                        .add(NOW, 20, checkout.failing("declined"));
+        assertThat(findings(source)).containsExactly("web | web checkout: new, 50% failed");
+        assertThat(findings(source.add(BEFORE, 40, checkout)))
+                .containsExactly("web | web checkout: 0% → 50% failed");
+    }
+
+    @Test
+    void aChangeOfSamplingIsNoFinding() throws Exception {
+        Call page = server("web", 5);
+        Call failed = server("web", 900).failing("disk full");
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, 800, page)
+                        .add(BEFORE, 40, failed)
+                        .add(NOW, 100, page.sampled())
+                        .add(NOW, 40, failed);
+        assertThat(findings(source)).isEmpty();
+        assertThat(findings(source.add(NOW, 160, failed)))
+                .singleElement()
+                .asString()
+                .contains("4.8% → 20% failed");
+    }
+
+    @Test
+    void aQueueThatBacksUpIsTheFaultOfItsConsumer() throws Exception {
+        assertThat(findings(message(30), message(20_000)))
+                .containsExactly("mailer | mailer serve: 30 ms → 20 s of waiting in the queue");
+    }
+
+    private static Call message(long queuedMillis) {
+        Call consumer = server("mailer", 5).with(span -> span.setKind(SpanKind.SPAN_KIND_CONSUMER));
+        return client("web", (double) queuedMillis + 1, consumer)
+                .with(
+                        span ->
+                                span.setKind(SpanKind.SPAN_KIND_PRODUCER)
+                                        .setEndTimeUnixNano(
+                                                span.getStartTimeUnixNano() + 1_000_000));
+    }
+
+    @Test
+    void timeoutsComeAfterTheSlowerOperationThatTheyWaitFor() throws Exception {
+        Call before = client("web", 1, server("orders", 1, server("stock", 10)));
+        Call now =
+                client("web", 1, server("orders", 1, server("stock", 5000)))
+                        .failing("timeout")
+                        .with(
+                                span ->
+                                        span.setEndTimeUnixNano(
+                                                span.getStartTimeUnixNano() + 900_000_000));
+        assertThat(findings(before, now))
+                .containsExactly(
+                        "stock | stock serve: 10 ms → 5000 ms",
+                        "stock | web GET → orders: 0% → 100% timed out");
+    }
+
+    @Test
+    void addressesAndQueriesDoNotTellOperationsApart() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int i = 0; i < 40; i++) {
+            Call call =
+                    client("web", i < 20 ? 20 : 200)
+                            .named("GET /items?id=" + i)
+                            .with("server.address", "192.0.2." + i);
+            source.add((i < 20 ? BEFORE : NOW) + i, 1, server("web", 5, call));
+        }
+        assertThat(findings(source))
+                .containsExactly("web | web GET /items?… → <ip>: 20 ms → 200 ms");
     }
 }

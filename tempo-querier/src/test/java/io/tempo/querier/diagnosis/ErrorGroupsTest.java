@@ -11,6 +11,8 @@ import io.tempo.querier.diagnosis.ErrorReport.Group;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.List;
+
 class ErrorGroupsTest {
 
     private final SpanSource source = new SpanSource();
@@ -68,12 +70,49 @@ class ErrorGroupsTest {
 
     @Test
     void rareFailuresAreCountedExactlyAmongManyHandledErrors() throws Exception {
-        source.add(1000, 6000, server("web", 5, client("web", 1).failing("miss")));
+        source.add(1000, 6000, server("web", 5, client("web", 1).failing("miss")).ok());
         fail(3, "disk full");
         ErrorReport report = report();
         assertThat(report.sample().sampled()).isTrue();
         assertThat(report.failedRequests()).isEqualTo(3);
         assertThat(report.groups().getFirst().message()).isEqualTo("disk full");
         assertThat(report.handledRequests()).isCloseTo(6000, withinPercentage(7));
+    }
+
+    @Test
+    void addressesQueriesAndColourCodesDoNotSplitAGroupOrBreakItsQuery() throws Exception {
+        for (String host : List.of("192.0.2.1", "192.0.2.2", "2001:db8::1", "bank")) {
+            source.add(
+                    1000,
+                    1,
+                    client("web", 1)
+                            .named("GET /items/7?from=" + host)
+                            .with("server.address", host)
+                            .failing("\033[31m refused"));
+        }
+        List<Group> groups = report().groups();
+        assertThat(groups)
+                .extracting(Group::peer, Group::requests)
+                .containsExactly(tuple("<ip>", 3L), tuple("bank", 1L));
+        String query = groups.getFirst().query();
+        assertThat(query).doesNotContain("\033");
+        assertThat(
+                        source.search(new TraceSource.Search(Selection.of(query, 1000, 1100), 9, 1))
+                                .traces())
+                .hasSize(3);
+    }
+
+    @Test
+    void sampledTracesCountForThoseThatWereDropped() throws Exception {
+        source.add(1000, 5, server("web", 5).failing("disk full").sampled());
+        fail(2, "disk full");
+        assertThat(report().failedRequests()).isEqualTo(42);
+        assertThat(report().warnings()).singleElement().asString().contains("trace state");
+    }
+
+    @Test
+    void anErrorHasTheTimeOfItsSpanNotOfItsTrace() throws Exception {
+        source.add(1000, 1, server("web", 1500, client("web", 1).failing("miss")));
+        assertThat(report().groups().getFirst().firstUnixMs()).isEqualTo(1_001_500);
     }
 }

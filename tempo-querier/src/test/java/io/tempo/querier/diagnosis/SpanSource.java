@@ -26,6 +26,7 @@ import io.tempo.querier.job.TraceColumns;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Traces that a test describes, searched by the real engine. */
 final class SpanSource implements TraceSource {
@@ -42,24 +43,60 @@ final class SpanSource implements TraceSource {
             SpanKind kind,
             double selfMillis,
             String error,
-            List<Call> children) {
+            List<Call> children,
+            Consumer<Span.Builder> change) {
 
         static Call server(String service, double selfMillis, Call... children) {
             return new Call(
-                    service, "serve", SpanKind.SPAN_KIND_SERVER, selfMillis, "", List.of(children));
+                    service,
+                    "serve",
+                    SpanKind.SPAN_KIND_SERVER,
+                    selfMillis,
+                    "",
+                    List.of(children),
+                    _ -> {});
         }
 
         static Call client(String service, double selfMillis, Call... server) {
             return new Call(
-                    service, "GET", SpanKind.SPAN_KIND_CLIENT, selfMillis, "", List.of(server));
+                    service,
+                    "GET",
+                    SpanKind.SPAN_KIND_CLIENT,
+                    selfMillis,
+                    "",
+                    List.of(server),
+                    _ -> {});
         }
 
         Call named(String other) {
-            return new Call(service, other, kind, selfMillis, error, children);
+            return new Call(service, other, kind, selfMillis, error, children, change);
         }
 
         Call failing(String message) {
-            return new Call(service, name, kind, selfMillis, message, children);
+            return new Call(service, name, kind, selfMillis, message, children, change);
+        }
+
+        /** With a change of the finished span, which does not move other spans. */
+        Call with(Consumer<Span.Builder> more) {
+            return new Call(service, name, kind, selfMillis, error, children, change.andThen(more));
+        }
+
+        Call with(String key, String value) {
+            return with(
+                    span ->
+                            span.addAttributesBuilder()
+                                    .setKey(key)
+                                    .getValueBuilder()
+                                    .setStringValue(value));
+        }
+
+        Call ok() {
+            return with("http.status_code", "200");
+        }
+
+        /** As one of eight that a sampler has kept. */
+        Call sampled() {
+            return with(span -> span.setTraceState("ot=th:e"));
         }
     }
 
@@ -93,6 +130,7 @@ final class SpanSource implements TraceSource {
                     .setCode(Status.StatusCode.STATUS_CODE_ERROR)
                     .setMessage(call.error());
         }
+        call.change().accept(span);
         return end;
     }
 

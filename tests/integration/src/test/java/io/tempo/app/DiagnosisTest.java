@@ -141,12 +141,34 @@ class DiagnosisTest {
                 changes("{ rootName = `GET /products/{id}` && trace:duration > 300ms }", "{ }");
         assertThat(report.path("findings")).hasSize(1);
         assertThat(report.at("/findings/0/operation").asText()).isEqualTo("SELECT stock_movements");
+        assertThat(report.at("/attributes/0/values/0/value").asText()).isEqualTo("/products/7");
         assertThat(report.at("/findings/0/before").asDouble()).isBetween(6.0, 8.0);
         assertThat(report.at("/baseline/sample/sampled").asBoolean()).isTrue();
         assertThat(
                         report.at("/baseline/sample/total").asInt()
                                 + report.at("/current/sample/total").asInt())
                 .isCloseTo(matches("{ }"), withinPercentage(10));
+    }
+
+    @Test
+    void aModelAsksForRecentChangesAndLearnsTheVersion() throws Exception {
+        JsonNode relative =
+                tool(
+                        "get-changes",
+                        "start",
+                        "now-10m",
+                        "end",
+                        "now",
+                        "query",
+                        "{ rootName = `GET /cart` }");
+        assertThat(relative.path("attributes").findValuesAsText("value")).contains("2.5.0");
+        JsonNode since = tool("get-changes", "start", "", "since", "5m").path("current");
+        assertThat(since.path("endUnixMs").asLong() - since.path("startUnixMs").asLong())
+                .isEqualTo(300_000);
+        assertThat(tool("traceql-search", "query", "{ }").at("/traces/0").fieldNames())
+                .toIterable()
+                .contains("spanSets")
+                .doesNotContain("spanSet");
     }
 
     @Test

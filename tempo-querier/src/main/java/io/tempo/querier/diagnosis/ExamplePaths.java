@@ -24,10 +24,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The operations from the root to an error, and the attributes that they have, as some example
+ * The operations from the root to a span, and the attributes that they have, as some example
  * traces show them. A search can then select just these. Not thread-safe.
  */
-final class ErrorPaths {
+final class ExamplePaths {
 
     private static final int MAX_FIELDS = 30;
     private static final int MAX_OPERATIONS = 50;
@@ -43,10 +43,8 @@ final class ErrorPaths {
      */
     record Field(String key, String text, FieldRole role) {}
 
-    /** Paths that have only the operation that failed. */
-    ErrorPaths(ErrorKey error) {
-        operations.add(Masks.operation(error.service(), error.operation()));
-    }
+    /** Adds the operation of an error, for which there may be no example. */
+void add(ErrorKey error) { operations.add(Masks.operation(error.service(), error.operation())); }
 
     /** Adds the path to a span, whose id is in hexadecimal digits. */
     void add(TracesData trace, String spanId) {
@@ -108,7 +106,12 @@ final class ErrorPaths {
                 .collect(Collectors.joining(") || (", "{ (", ") }"));
     }
 
-    List<Field> fields() {
+    /** The TraceQL stage that selects the service and the fields. */
+String select() {
+return fields().stream().map(field -> ", " + field.text()).collect(Collectors.joining("", " | select(resource.service.name", ")"));
+}
+
+List<Field> fields() {
         return fields.values().stream()
                 .sorted(Comparator.comparing(Field::role))
                 .limit(MAX_FIELDS)

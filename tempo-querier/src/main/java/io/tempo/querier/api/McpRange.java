@@ -1,0 +1,73 @@
+package io.tempo.querier.api;
+
+import com.linecorp.armeria.common.QueryParams;
+
+import io.tempo.core.model.PrometheusDuration;
+import io.tempo.querier.api.mcp.Tool;
+
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The time range in the arguments of a tool. Times may be relative, because a model seldom knows
+ * the time.
+ */
+record McpRange(Instant start, Instant end) {
+
+    private static final Duration DEFAULT_LENGTH = Duration.ofHours(1);
+    private static final String AGO = "now-";
+
+    /** The arguments of a tool that has a query, a range, and maybe others. */
+    static List<Tool.Argument> arguments(Tool.Argument query, Tool.Argument... others) {
+        List<Tool.Argument> all = new ArrayList<>(List.of(query));
+        all.add(
+                Tool.Argument.optional(
+                        "start",
+                        "beginning of the time range, such as now-15m or 2026-01-31T10:00:00Z"));
+        all.add(Tool.Argument.optional("end", "end of the time range; now if left out"));
+        all.add(
+                Tool.Argument.optional(
+                        "since",
+                        "instead of start, the length of the range, such as 5m; 1h if left out"));
+        all.addAll(List.of(others));
+        return all;
+    }
+
+    static McpRange of(Map<String, String> arguments, Instant now) throws ApiException {
+        Instant end = time(arguments, "end", now).orElse(now);
+        Duration length =
+                new Parameters(QueryParams.of("since", arguments.getOrDefault("since", "")))
+                        .since(Duration.ofSeconds(end.getEpochSecond()))
+                        .orElse(DEFAULT_LENGTH);
+        return new McpRange(time(arguments, "start", now).orElse(end.minus(length)), end);
+    }
+
+    /** An argument in RFC 3339, or {@code now}, or such as {@code now-15m}. */
+    static Optional<Instant> time(Map<String, String> arguments, String name, Instant now)
+            throws ApiException {
+        String text = arguments.get(name);
+        if (text == null) {
+            return Optional.empty();
+        }
+        try {
+            Instant time =
+                    text.startsWith(AGO)
+                            ? now.minus(PrometheusDuration.parse(text.substring(AGO.length())))
+                            : text.equals("now") ? now : OffsetDateTime.parse(text).toInstant();
+            if (time.getEpochSecond() >= 0) {
+                return Optional.of(time);
+            }
+        } catch (DateTimeException | IllegalArgumentException malformed) {
+            // Reported below.
+        }
+        throw ApiException.badRequest(
+                "invalid %s: expected now-15m or a time in RFC 3339 such as 2026-01-31T10:00:00Z, got %s"
+                        .formatted(name, Parameters.quoted(text)));
+    }
+}
