@@ -1,4 +1,5 @@
 import type { Series } from '../../main/ui/api/metrics';
+import { FAILED_REQUESTS } from '../../main/ui/query/conditions';
 import { sidesOf } from '../../main/ui/query/sides';
 import type { View } from '../../main/ui/state/url';
 import { ranked } from '../../main/ui/views/changes/attributes';
@@ -16,7 +17,12 @@ test('now is the last quarter of the range, or the selected time', () => {
 });
 
 test('a selection is compared with the rest of the query', () => {
-  equal(sides({ against: 'rest' }), ['{ status = error && nestedSetParent < 0 } 1000-5000', '{ } 1000-5000']);
+  equal(sides({ against: 'yesterday' }), ['{ } 1000-5000', `{ } ${1000 - 86400}-${5000 - 86400}`]);
+  equal(sides({ against: 'week', selstart: '2000', selend: '3000' }), [
+    '{ } 2000-3000',
+    `{ } ${2000 - 7 * 86400}-${3000 - 7 * 86400}`,
+  ]);
+  equal(sides({ against: 'rest' }), [`${FAILED_REQUESTS} 1000-5000`, '{ } 1000-5000']);
   equal(sides({ against: 'rest', q: '{ name = "a" }', sel: '{ duration > 1s }', selstart: '2000', selend: '2500' }), [
     '{ name = "a" && duration > 1s } 2000-2500',
     '{ name = "a" } 1000-5000',

@@ -9,13 +9,21 @@ export interface ErrorOrigin {
   message?: string;
   /** The host of a failed call. */
   peer?: string;
+  /** Of a time-out, the operation that still ran. */
+  waitingFor?: string;
+  /** Whether the trace leaves open if it made the request fail. */
+  uncertain?: boolean;
 }
 
 /** What the server concludes about the errors of a trace. */
 export interface Diagnosis {
-  /** Present only if the request failed. */
+  /** Present only if the trace has errors. */
+  outcome?: 'failed' | 'refused' | 'handled' | 'undecided';
+  /** The top span if the root is missing; the path if the name is only a method; the weight of a sampled trace. */
+  request?: { serviceName?: string; name?: string; path?: string; adjustedCount?: number };
+  /** Present only if the request failed or was refused. */
   cause?: ErrorOrigin;
-  /** The first few other origins. Without a cause, they were all handled. */
+  /** The first few other origins. */
   otherErrors?: ErrorOrigin[];
   otherErrorCount?: number;
   /** The HTTP status of the root. */

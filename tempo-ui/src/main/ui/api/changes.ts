@@ -81,6 +81,8 @@ export function changesOf({ current, baseline }: Sides, signal: AbortSignal): Pr
       baselineQ: baseline.query,
       baselineStart: baseline.range.start,
       baselineEnd: baseline.range.end,
+      // The page compares all attributes itself, while it shows the findings.
+      attributes: 'false',
     },
     signal,
   );

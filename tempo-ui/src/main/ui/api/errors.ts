@@ -26,9 +26,14 @@ export interface ErrorGroup {
   message: string;
   /** The most frequent ones, as they are. */
   messages: { text: string; count: number }[];
-  /** Requests with this error; of these, the ones that failed because of it. */
+  /** Of a time-out, the operation that it mostly waited for; or empty. */
+  waitingFor: string;
+  /** Requests with this error; and these by what it did to them. */
   requests: number;
   failed: number;
+  refused: number;
+  handled: number;
+  undecided: number;
   /** Requests in each step. */
   counts: number[];
   firstUnixMs: number;
@@ -42,7 +47,9 @@ export interface ErrorGroup {
 /** The response of `/api/errors`. */
 export interface ErrorGroups {
   failedRequests: number;
+  refusedRequests: number;
   handledRequests: number;
+  undecidedRequests: number;
   sample: Sample;
   omittedGroups: number;
   warnings: string[];

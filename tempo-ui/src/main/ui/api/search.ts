@@ -25,6 +25,15 @@ export interface FoundTrace extends Diagnosis {
   serviceStats?: Record<string, { spanCount?: number; errorCount?: number }>;
 }
 
+const NO_ROOT = '<root span not yet received>';
+
+/** What a trace is called. The top span stands for a missing root. */
+export function requestOf({ rootServiceName, rootTraceName, request }: FoundTrace): { service: string; name: string } {
+  const [service = '', name] =
+    rootServiceName === NO_ROOT ? [request?.serviceName, request?.name] : [rootServiceName, rootTraceName];
+  return { service, name: [name, request?.path].filter(Boolean).join(' ') };
+}
+
 export interface SearchAnswer {
   traces?: FoundTrace[];
   metrics?: { completedJobs?: number; totalJobs?: number; inspectedSpans?: string };
@@ -68,6 +77,6 @@ export async function* search(request: SearchRequest, signal: AbortSignal): Asyn
 }
 
 /** Searches without intermediate results. */
-export async function tracesOf({ query, range, limit }: SearchRequest, signal: AbortSignal): Promise<FoundTrace[]> {
+export async function tracesOf({ query, range, limit }: SearchRequest, signal?: AbortSignal): Promise<FoundTrace[]> {
   return (await askJson<SearchAnswer>('api/search', { q: query, limit, ...range }, signal)).traces ?? [];
 }

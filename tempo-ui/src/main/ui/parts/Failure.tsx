@@ -1,10 +1,10 @@
-import type { ErrorOrigin } from '../api/cause';
+import type { Diagnosis, ErrorOrigin } from '../api/cause';
 import { visible } from '../api/values';
 import { Service } from './Parts';
 
 /** One line about a failed span: where it failed, and with which exception and message. Only a cause has no label. */
 export function Failure({ origin, label }: { origin: ErrorOrigin; label?: string }) {
-  const { serviceName, name, exceptionType, message, peer } = origin;
+  const { serviceName, name, exceptionType, message, peer, waitingFor, uncertain } = origin;
   return (
     <>
       {label ? (
@@ -14,14 +14,25 @@ export function Failure({ origin, label }: { origin: ErrorOrigin; label?: string
           ✕
         </span>
       )}
+      {!label && uncertain && (
+        <span class="hint" title="The trace does not prove that this error made the request fail">
+          Probably
+        </span>
+      )}
       <Service name={serviceName || 'unnamed'} />
       <span class="where">{visible(withPeer(name ?? '', peer, message))}</span>
       <span class="why" title={visible([exceptionType, message].filter(Boolean).join(': '))}>
         {exceptionType && <strong>{`${visible(simpleName(exceptionType))} `}</strong>}
         {visible(message ?? (exceptionType ? '' : 'failed without a message'))}
       </span>
+      {waitingFor && <span class="where">{`while waiting for ${visible(waitingFor)}`}</span>}
     </>
   );
+}
+
+/** The label of a trace's cause or first error. */
+export function outcomeLabel({ outcome }: Diagnosis): string | undefined {
+  return outcome && { failed: undefined, refused: 'Refused', handled: 'Handled', undecided: 'Effect unknown' }[outcome];
 }
 
 /** The name of an exception's type without its package. */

@@ -5,7 +5,7 @@ import { interpret, type Interpretation } from '../api/text';
 import { visible } from '../api/values';
 import { Problem } from '../parts/Parts';
 import { Working } from '../parts/Working';
-import { usePartial } from '../state/partial';
+import { useNotes } from '../state/partial';
 import { rangeOf } from '../state/range';
 import { change, currentView, show, type View } from '../state/url';
 import { Builder } from './Builder';
@@ -35,7 +35,7 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain }: P
   const refused = failure instanceof ApiError && failure.type === 'invalid-query' && draft === query;
   const mistake = useMistake(draft, refused);
   const [runs, setRuns] = useState(0);
-  const partial = usePartial([query, view.since, view.start, view.end, view.tab, view.by, view.sel, view.tenant, runs]);
+  const notes = useNotes([query, view.since, view.start, view.end, view.tab, view.by, view.sel, view.tenant, runs]);
   const range = () => rangeOf(currentView());
   const wrong = mistake === 'unknown' ? undefined : mistake;
   const correction = useCorrection(wrong || draft === query ? draft : '', range);
@@ -108,7 +108,9 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain }: P
       <Working />
       {meant?.query === query && meant.notes.map((note) => <p class="note">{visible(note)}</p>)}
       {notInterpreted !== undefined && <Problem failure={notInterpreted} />}
-      {partial && <p class="note">{`The figures are partial: ${visible(partial)}`}</p>}
+      {notes.map((text) => (
+        <p class="note">{visible(text)}</p>
+      ))}
       {failure !== undefined && !mistake && <Problem failure={failure} />}
     </>
   );

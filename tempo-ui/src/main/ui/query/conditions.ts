@@ -12,8 +12,15 @@ export const FAILED: Condition = { field: 'status', operator: '=', value: 'error
 
 export const ROOT: Condition = { field: 'nestedSetParent', operator: '<', value: '0' };
 
-/** Selects the roots of the requests that failed. */
-export const FAILED_REQUESTS = queryOf([FAILED, ROOT]);
+/** Selects exactly one span of each trace: the root, or if that is missing the first span below it. */
+export const ONE_PER_TRACE =
+  'nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = "" && trace:rootService = "")';
+
+/** As {@link ROOT}, but also in traces whose root belongs to a gateway and never arrives. */
+export const TOP: Condition = { field: '', operator: '', value: `(${ONE_PER_TRACE})` };
+
+/** Selects the top spans of the requests that failed. */
+export const FAILED_REQUESTS = queryOf([FAILED, TOP]);
 
 const SAME: Record<string, string> = {
   'span:name': 'name',
@@ -85,9 +92,11 @@ export function asksForRoots(query: string): boolean {
 export function wantsTraces(query: string): boolean {
   const { spans, columns } = stagesOf(query);
   const conditions = conditionsOf(spans);
-  const ofRoots = asksForRoots(query);
-  const isOfTrace = ({ field }: Condition) =>
-    /^(trace:|traceDuration$|root)/.test(field) || (ofRoots && [ROOT.field, FAILED.field].includes(field));
+  const ofRoots = asksForRoots(query) || conditions?.some(({ value }) => value === TOP.value);
+  const isOfTrace = ({ field, value }: Condition) =>
+    value === TOP.value ||
+    /^(trace:|traceDuration$|root)/.test(field) ||
+    (ofRoots && [ROOT.field, FAILED.field].includes(field));
   return columns.length === 0 && (conditions?.every(isOfTrace) ?? false);
 }
 

@@ -6,14 +6,23 @@ import { conditionsOf, conditionText, FAILED, FAILED_REQUESTS, narrowed, queryOf
 import { inTracesOf, selecting } from './spanFilters';
 import { wordsOf } from './tokens';
 
-/** What the traces are compared with: the time before, the rest of the range, or another version. */
-export type Against = 'before' | 'rest' | 'version';
+/** What the traces are compared with: an earlier time, the rest of the range, or another version. */
+const AGAINST = ['before', 'yesterday', 'week', 'rest', 'version'] as const;
+export type Against = (typeof AGAINST)[number];
+
+export function isEarlierTime(against: Against): boolean {
+  return against !== 'rest' && against !== 'version';
+}
+
+/** The same time of day, also across a change of daylight saving time. */
+function daysBefore({ start, end }: Range, days: number): Range {
+  const date = new Date(1000 * start);
+  const earlier = date.setDate(date.getDate() - days) / 1000;
+  return { start: earlier, end: Math.min(start, earlier + end - start) };
+}
 
 export function againstOf({ against, q = '', tab }: View): Against {
-  if (against === 'before' || against === 'rest' || against === 'version') {
-    return against;
-  }
-  return tab === 'explain' || asksForErrors(q) ? 'rest' : 'before';
+  return AGAINST.find((one) => one === against) ?? (tab === 'explain' || asksForErrors(q) ? 'rest' : 'before');
 }
 
 /** The part of a view's range that is selected: `selstart` to `selend`. */
@@ -35,6 +44,14 @@ export function sidesOf(view: View, range: Range): Sides | undefined {
     case 'before': {
       const now = part && part.start > range.start ? part : latestOf(range);
       return { current: { query, range: now }, baseline: { query, range: { start: range.start, end: now.start } } };
+    }
+    case 'yesterday':
+    case 'week': {
+      const now = part ?? range;
+      return {
+        current: { query, range: now },
+        baseline: { query, range: daysBefore(now, view.against === 'week' ? 7 : 1) },
+      };
     }
     case 'rest': {
       const filter = selectionFilter(view);

@@ -7,10 +7,6 @@ import { tokenize } from './tokens';
 /** Requests are the entry spans of services, and the roots of traces. */
 export const REQUESTS = 'kind = server || kind = consumer || nestedSetParent < 0';
 
-/** Selects exactly one span of each trace: the root, or if that is missing the first span below it. */
-export const ONE_PER_TRACE =
-  'nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = "" && trace:rootService = "")';
-
 /** The span filter of a query: the part before its metrics stage or hints. */
 export function selecting(query: string): string {
   return stagesOf(query).spans || '{ }';

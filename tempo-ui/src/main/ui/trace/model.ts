@@ -147,3 +147,9 @@ export function namesInRun(trace: Trace, run: number): string[] {
   }
   return names;
 }
+
+/** The position of the first span that has been received: the root, if it has been. */
+export function firstReceived(trace: Trace): number {
+  const root = trace.status.findIndex((status, place) => status !== ABSENT && trace.parent[place]! < 0);
+  return root >= 0 ? root : Math.min(1, trace.count - 1);
+}

@@ -1,8 +1,9 @@
 import { ApiError } from '../api/client';
 import { countOf, valuesOf } from '../api/metrics';
 import { tracesOf, type FoundTrace } from '../api/search';
+import { conditionText, ROOT, TOP } from '../query/conditions';
 import type { Range } from '../state/range';
-import { nameOf, serviceOf, type Trace } from './model';
+import { firstReceived, nameOf, serviceOf, type Trace } from './model';
 
 /** Traces that begin with one operation and take about the median time. */
 export interface Typical {
@@ -24,10 +25,12 @@ const TOLERANCE = 0.03;
  * compared with itself; if that has too few, also from the hour after.
  */
 export async function typicalFor(id: string, trace: Trace, signal: AbortSignal): Promise<Typical> {
+  const top = firstReceived(trace);
   const like = [
-    `resource.service.name = ${JSON.stringify(serviceOf(trace, 0))}`,
-    `name = ${JSON.stringify(nameOf(trace, 0))}`,
-    'nestedSetParent < 0 && status != error',
+    `resource.service.name = ${JSON.stringify(serviceOf(trace, top))}`,
+    `name = ${JSON.stringify(nameOf(trace, top))}`,
+    conditionText(top === 0 ? ROOT : TOP),
+    'status != error',
     `trace:id != ${JSON.stringify(id)}`,
   ].join(' && ');
   const at = Number(trace.start / 1_000_000_000n);

@@ -29,7 +29,12 @@ export function Findings({
   const [all, setAll] = useState(false);
   const times = { start: String(range.start), end: String(range.end) };
   if (findings.length === 0) {
-    return <p class="unchanged">No operation got slower, fails more or is called more or less often, beyond chance.</p>;
+    return (
+      <p class="unchanged">
+        No operation got clearly slower, fails more or is called more or less often.{' '}
+        <span class="hint">Differences that are small or may be chance are under Calls.</span>
+      </p>
+    );
   }
   return (
     <>

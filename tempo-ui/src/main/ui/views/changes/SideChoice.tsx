@@ -1,18 +1,24 @@
-import { valuesOf } from '../../api/metrics';
 import type { Release } from '../../api/releases';
 import { interpret } from '../../api/text';
+import { trafficIn } from '../../api/traffic';
 import { visible } from '../../api/values';
 import { duration, time } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
-import { narrowed, ROOT, wantsTraces } from '../../query/conditions';
+import { FAILED_REQUESTS, narrowed, TOP, wantsTraces } from '../../query/conditions';
 import { durationLiteral } from '../../query/selection';
-import { againstOf, selectedRange, selectionFilter, type Against } from '../../query/sides';
+import { againstOf, isEarlierTime, selectedRange, selectionFilter, type Against } from '../../query/sides';
 import { selecting } from '../../query/spanFilters';
 import type { Answer } from '../../state/answer';
 import { latestOf, type Range } from '../../state/range';
 import { change, linkTo, type View } from '../../state/url';
 
-const TABS: Record<Against, string> = { before: 'Now and before', rest: 'Selection and rest', version: 'Two versions' };
+const TABS: Record<Against, string> = {
+  before: 'Now and before',
+  yesterday: 'Yesterday',
+  week: 'Last week',
+  rest: 'Selection and rest',
+  version: 'Two versions',
+};
 const WHOLE_TIME = { selstart: undefined, selend: undefined };
 
 /** Chooses the two sides. */
@@ -39,7 +45,7 @@ export function SideChoice({
           </a>
         ))}
       </nav>
-      {against === 'before' && <Times view={view} range={range} />}
+      {isEarlierTime(against) && <Times view={view} range={range} />}
       {against === 'rest' && <Selection view={view} range={range} />}
       {against === 'version' && releases.failure !== undefined && <Problem failure={releases.failure} />}
       {against === 'version' && releases.value && <Versions view={view} releases={releases.value} />}
@@ -48,12 +54,15 @@ export function SideChoice({
 }
 
 function Times({ view, range }: { view: View; range: Range }) {
-  const now = latestOf(range);
+  const against = againstOf(view);
+  const now = against === 'before' ? latestOf(range) : range;
   return (
     <p class="selection">
       Compare <SelectedTime view={view} />
       {!selectedRange(view) && `the last ${duration(1e9 * (now.end - now.start))} `}
-      with the time before.
+      {against === 'before'
+        ? 'with the time before.'
+        : `with the same time a ${against === 'week' ? 'week' : 'day'} before.`}
       <span class="hint">Drag over the chart to choose another time.</span>
     </p>
   );
@@ -74,14 +83,16 @@ function SelectedTime({ view }: { view: View }) {
 function Selection({ view, range }: { view: View; range: Range }) {
   const filter = selectionFilter(view);
   const slowest = async () => {
+    const { valuesOf } = await trafficIn(range);
     const spans = selecting(view.q ?? '');
     const ofTraces = wantsTraces(spans);
+    const field = ofTraces ? 'trace:duration' : 'duration';
     const [p95] = await valuesOf(
-      `${ofTraces ? narrowed(spans, ROOT) : spans} | quantile_over_time(duration, .95)`,
+      `${ofTraces ? narrowed(spans, TOP) : spans} | quantile_over_time(${field}, .95)`,
       range,
     );
     change({
-      sel: `{ ${ofTraces ? 'trace:' : ''}duration > ${durationLiteral(1e9 * Number(p95?.value ?? 0), Math.floor)} }`,
+      sel: `{ ${field} > ${durationLiteral(1e9 * Number(p95?.value ?? 0), Math.floor)} }`,
       ...WHOLE_TIME,
     });
   };
@@ -99,8 +110,8 @@ function Selection({ view, range }: { view: View; range: Range }) {
         <input
           key={filter}
           name="sel"
-          defaultValue={filter === '{ }' ? '' : filter}
-          placeholder="all that match the query"
+          defaultValue={filter === '{ }' || filter === FAILED_REQUESTS ? '' : filter}
+          placeholder={filter === FAILED_REQUESTS ? 'the failed requests' : 'all that match the query'}
           spellcheck={false}
         />
       </label>

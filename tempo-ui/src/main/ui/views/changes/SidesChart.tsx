@@ -2,7 +2,7 @@ import type { Sides } from '../../api/changes';
 import type { Release } from '../../api/releases';
 import { measurable } from '../../api/server';
 import { boundsIn, selectionParameters, type Selection } from '../../query/selection';
-import { againstOf } from '../../query/sides';
+import { againstOf, isEarlierTime } from '../../query/sides';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { change, type View } from '../../state/url';
@@ -33,7 +33,7 @@ export function SidesChart({
   const against = againstOf(view);
   const choose = (selection: Selection) => {
     const chosen = selectionParameters(counted.field, selection);
-    change(against === 'before' ? { ...chosen, against, sel: undefined } : chosen);
+    change(isEarlierTime(against) ? { ...chosen, against, sel: undefined } : chosen);
   };
   const part = sides?.current.range ?? range;
   const bounds = boundsIn(against === 'rest' ? (view.sel ?? '') : '', counted.field);

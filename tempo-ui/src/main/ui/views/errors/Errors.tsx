@@ -41,6 +41,9 @@ export function Errors() {
           <div class="summary">
             <p role="status">
               <b>{`${about}${count(value.failedRequests, 'request')} failed`}</b>
+              {value.refusedRequests > 0 && ` · ${about}${value.refusedRequests.toLocaleString('en')} refused`}
+              {value.undecidedRequests > 0 &&
+                ` · ${about}${value.undecidedRequests.toLocaleString('en')} with errors of unknown effect`}
               {value.handledRequests > 0 &&
                 ` · ${about}${value.handledRequests.toLocaleString('en')} handled their errors`}
               {` · ${count(value.groups.length + value.omittedGroups, 'kind')} of error`}
@@ -68,9 +71,9 @@ export function Errors() {
 function Group({ group, query, range, view }: { group: ErrorGroup; query: string; range: Range; view: View }) {
   const spans = { since: view.since, start: view.start, end: view.end, q: group.query };
   const isOpen = view.group === group.id;
-  const others = group.requests - group.failed;
+  const others = { refused: group.refused, 'of unknown effect': group.undecided, handled: group.handled };
   return (
-    <li class={group.failed > 0 ? '' : 'handled'}>
+    <li class={group.handled < group.requests ? '' : 'handled'}>
       <div class="about">
         <h2>
           <a href={linkTo(spans)} title={visible(group.exceptionType) || 'Show their traces'}>
@@ -80,6 +83,7 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
         </h2>
         <p>
           <Service name={group.service || 'unnamed'} /> {visible(withPeer(group.operation, group.peer, group.message))}
+          {group.waitingFor && `, while waiting for ${visible(group.waitingFor)}`}
           <button
             type="button"
             class="quiet"
@@ -92,7 +96,9 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
       </div>
       <a class="total" href={linkTo(spans)} title="Show their traces">
         {group.failed > 0 && <b class="wrongs">{`${group.failed.toLocaleString('en')} failed`}</b>}
-        {others > 0 && <span>{`${others.toLocaleString('en')} handled`}</span>}
+        {Object.entries(others).map(
+          ([outcome, requests]) => requests > 0 && <span>{`${requests.toLocaleString('en')} ${outcome}`}</span>,
+        )}
       </a>
       <Trend counts={group.counts} />
       <dl>

@@ -1,8 +1,9 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import { countOf, labelOf, seriesOf, valuesOf } from '../../api/metrics';
+import { labelOf } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
 import { useMeasurable } from '../../api/server';
+import { trafficIn } from '../../api/traffic';
 import { Chart } from '../../parts/Chart';
 import { amount } from '../../parts/format';
 import { OnlyTheLast, Problem } from '../../parts/Parts';
@@ -44,6 +45,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
   const spans = of === 'requests' ? alsoWith(query, REQUESTS) : selecting(query);
   const { value, failure, running } = useAnswer(
     async (signal) => {
+      const { countOf, seriesOf, valuesOf } = await trafficIn(range);
       const [failing, quantiles] = [narrowed(spans, FAILED), `${spans} | quantile_over_time(duration, .5, .95, .99)`];
       // A range that the user has chosen stays as it is.
       const shown = view.start ? range : await fitted(spans, range, signal);

@@ -1,5 +1,6 @@
-import { labelLiteral, labelOf, seriesOf, stepOf, valuesOf, type Series } from '../../api/metrics';
+import { labelLiteral, labelOf, stepOf, type Series } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
+import { trafficIn } from '../../api/traffic';
 import { textOf } from '../../api/values';
 import { conditionText, narrowed, type Condition } from '../../query/conditions';
 import { alsoWith } from '../../query/spanFilters';
@@ -49,6 +50,7 @@ export async function groupsOf(
   shown: Range,
   signal: AbortSignal,
 ): Promise<Group[]> {
+  const { seriesOf, valuesOf } = await trafficIn(range);
   const fields = by === 'name' ? [SERVICE, by] : [by];
   const [byFields, byStatusToo] = [fields, [...new Set([...fields, 'status'])]].map(
     (list) => `by (${list.join(', ')})`,
@@ -77,8 +79,9 @@ export async function groupsOf(
   ]);
   for (const series of counts) {
     const group = groupOf(series);
-    group.spans += Number(series.value ?? 0);
-    group.failed += isFailed(series) ? Number(series.value ?? 0) : 0;
+    const count = Math.round(Number(series.value ?? 0));
+    group.spans += count;
+    group.failed += isFailed(series) ? count : 0;
   }
   for (const series of times) {
     groupOf(series).quantiles[['0.5', '0.95', '0.99'].indexOf(labelOf(series, 'p') ?? '')] = Number(series.value ?? 0);

@@ -45,7 +45,7 @@ export function MapPicture({ places, calls, view }: { places: Place[]; calls: Ca
   const middle = (row: number) => MARGIN + HEIGHT / 2 + row * rowHeight;
   const whole = left(layout.columns - 1) + WIDTH + MARGIN;
   const height = middle(layout.rows - 1) + HEIGHT / 2 + MARGIN;
-  const most = Math.max(...calls.map((call) => call.count));
+  const most = Math.max(1, ...calls.map((call) => call.count));
   const lines = calls.map((call) => {
     const [from, to] = [layout.nodes.get(call.from)!, layout.nodes.get(call.to)!];
     const back = from.column >= to.column;
@@ -78,7 +78,7 @@ export function MapPicture({ places, calls, view }: { places: Place[]; calls: Ca
   const dimmed = (call: Call) => near !== undefined && call.from !== near && call.to !== near;
   const labelled = lines.filter(({ call }) => !packed || (near !== undefined && !dimmed(call)));
   apart(labelled.map(({ label }) => label));
-  const look = (call: Call) => (call.failed >= FAILING * call.count ? 'bad' : '');
+  const look = (call: Call) => (call.failed > 0 && call.failed >= FAILING * call.count ? 'bad' : '');
   const names = new Map(places.map(({ key, name }) => [key, name]));
   const neighbours = new Set(calls.filter((call) => !dimmed(call)).flatMap(({ from, to }) => [from, to]));
   return (
@@ -107,6 +107,7 @@ export function MapPicture({ places, calls, view }: { places: Place[]; calls: Ca
             class={`call ${look(call)}${dimmed(call) ? ' dimmed' : ''}`}
             style={hue(names.get(call.from) ?? '')}
             d={curve(points)}
+            stroke-dasharray={call.isLink ? '5 4' : undefined}
             stroke-width={1.2 + 3 * Math.sqrt(call.count / most)}
             marker-end={`url(#arrow${look(call)})`}
           />
@@ -160,8 +161,8 @@ export function MapPicture({ places, calls, view }: { places: Place[]; calls: Ca
 }
 
 function figuresOf(call: Call): { calls: string; p95: string; wrong: string; width: number } {
-  const calls = `${amount(call.count, 'count')}×`;
-  const p95 = ` p95 ${amount(call.p95, 'seconds')}`;
+  const calls = call.isLink ? 'linked' : `${amount(call.count, 'count')}×`;
+  const p95 = call.isLink ? '' : ` p95 ${amount(call.p95, 'seconds')}`;
   const wrong = call.failed > 0 ? ` ✕${amount(call.failed / call.count, 'share')}` : '';
   return { calls, p95, wrong, width: CHARACTER * (calls + p95 + wrong).length + 6 };
 }

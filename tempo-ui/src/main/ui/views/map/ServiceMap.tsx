@@ -17,10 +17,13 @@ export function ServiceMap() {
   const view = useView();
   const [again, setAgain] = useState(0);
   const { range, only } = useMeasurable(view, again);
-  const { value, failure, running } = useAnswer(
-    async (signal) => range && callsOf(view.q ?? '', range, signal),
-    [view.q, range, view.tenant],
-  );
+  const {
+    value: first,
+    failure,
+    running,
+  } = useAnswer(async (signal) => range && callsOf(view.q ?? '', range, signal), [view.q, range, view.tenant]);
+  const completed = useAnswer(async (signal) => first && { first, graph: await first.complete(signal) }, [first]);
+  const value = completed.value?.first === first ? completed.value?.graph : first;
   useEffect(() => {
     document.title = 'Map – tempo';
   }, []);
@@ -29,6 +32,9 @@ export function ServiceMap() {
       <QueryBar view={view} action="Show" onAgain={() => setAgain((n) => n + 1)} />
       <OnlyTheLast length={only} />
       {failure !== undefined && <Problem failure={failure} />}
+      {completed.failure instanceof Error && (
+        <p class="note">{`Links are missing, and refusals count as errors: ${visible(completed.failure.message)}`}</p>
+      )}
       {value && value.places.length > 0 && (
         <div class={running ? 'older' : ''}>
           <MapPicture places={value.places} calls={value.calls} view={view} />
@@ -74,7 +80,7 @@ function Calls({ places, calls, view }: { places: Place[]; calls: Call[]; view: 
               </td>
               <td>
                 <a href={linkTo(tracesLink(call, view))} title="Show traces with these calls">
-                  {call.count.toLocaleString('en')}
+                  {call.isLink ? 'linked' : call.count.toLocaleString('en')}
                 </a>
               </td>
               <td>
@@ -83,10 +89,17 @@ function Calls({ places, calls, view }: { places: Place[]; calls: Call[]; view: 
                     {failedText(call.failed, call.count)}
                   </a>
                 ) : (
-                  '0'
+                  !call.isLink && '0'
+                )}
+                {call.refused > 0 && (
+                  <a
+                    class="hint"
+                    href={linkTo(tracesLink(call, view, FAILED))}
+                    title="Answered with HTTP 4xx"
+                  >{` · ${call.refused.toLocaleString('en')} refused`}</a>
                 )}
               </td>
-              <td>{amount(call.p95, 'seconds')}</td>
+              <td>{!call.isLink && amount(call.p95, 'seconds')}</td>
             </tr>
           ))}
       </tbody>

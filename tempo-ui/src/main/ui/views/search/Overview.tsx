@@ -1,8 +1,8 @@
 import type { FoundTrace } from '../../api/search';
 import { measurable } from '../../api/server';
 import { useReleases } from '../../parts/ReleaseMarks';
-import { asksForRoots, FAILED, narrowed, wantsTraces } from '../../query/conditions';
-import { alsoWith, ONE_PER_TRACE, selecting } from '../../query/spanFilters';
+import { asksForRoots, FAILED, narrowed, TOP, wantsTraces } from '../../query/conditions';
+import { selecting } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
@@ -22,7 +22,7 @@ export function countedBy(query: string): { noun: 'trace' | 'span'; field: strin
   const noun = wantsTraces(spans) ? 'trace' : 'span';
   // The index answers both of these forms, but not a mixture of them.
   const [all, field] =
-    noun === 'trace' && !asksForRoots(spans) ? [alsoWith(spans, ONE_PER_TRACE), TRACE_DURATION] : [spans, 'duration'];
+    noun === 'trace' && !asksForRoots(spans) ? [narrowed(spans, TOP), TRACE_DURATION] : [spans, 'duration'];
   return { noun, field, all, failed: narrowed(all, FAILED) };
 }
 

@@ -1,17 +1,16 @@
 import type { JSX } from 'preact';
 
-import type { FoundTrace } from '../../api/search';
+import { requestOf, type FoundTrace } from '../../api/search';
 import { textAt, textOf, visible } from '../../api/values';
-import { Failure } from '../../parts/Failure';
+import { Failure, outcomeLabel } from '../../parts/Failure';
 import { count, duration, shortened, time } from '../../parts/format';
 import { Service } from '../../parts/Parts';
-import { FAILED, FAILED_REQUESTS, filterOf, queryOf, wantsTraces } from '../../query/conditions';
+import { FAILED, FAILED_REQUESTS, filterOf, queryOf, ROOT, wantsTraces } from '../../query/conditions';
 import { marksFor } from '../../query/marks';
 import { stagesOf } from '../../query/stages';
 import { linkTo, type View } from '../../state/url';
 import { ColumnNames, keyOf } from './Columns';
 
-const NO_ROOT = '<root span not yet received>';
 const MOST_SERVICES = 3;
 
 export function newestFirst(traces: FoundTrace[]): FoundTrace[] {
@@ -26,9 +25,9 @@ export function nanosOf(trace: FoundTrace): number {
   return Number(trace.durationNanos ?? 1e6 * (trace.durationMs ?? 0));
 }
 
-/** Whether the request failed, rather than handled its errors. */
+/** Whether the request failed, rather than was refused or got over its errors. */
 export function hasFailed(trace: FoundTrace): boolean {
-  return trace.cause !== undefined;
+  return trace.outcome === 'failed';
 }
 
 export function hasErrors(trace: FoundTrace): boolean {
@@ -42,7 +41,7 @@ export function hasErrors(trace: FoundTrace): boolean {
 function onlyFailed(query: string): boolean {
   return (
     stagesOf(query).columns.length === 0 &&
-    [queryOf([FAILED]), FAILED_REQUESTS].includes(queryOf(filterOf(query) ?? []))
+    [queryOf([FAILED]), queryOf([FAILED, ROOT]), FAILED_REQUESTS].includes(queryOf(filterOf(query) ?? []))
   );
 }
 
@@ -91,7 +90,7 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
               <label class="choose" title="Compare">
                 <input
                   type="checkbox"
-                  aria-label={`Compare ${visible(trace.rootTraceName ?? '')} of ${time(startMillis(trace), true)}`}
+                  aria-label={`Compare ${visible(requestOf(trace).name)} of ${time(startMillis(trace), true)}`}
                   checked={chosen.includes(trace.traceID)}
                   onChange={() => choose(trace.traceID)}
                 />
@@ -100,7 +99,7 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
             <Row trace={trace} longest={longest} view={view} />
             {trace.cause && (
               <a class="cause" href={traceLink(trace, view, trace.cause.spanID)}>
-                <Failure origin={trace.cause} />
+                <Failure origin={trace.cause} label={outcomeLabel(trace)} />
               </a>
             )}
             {!wantsTraces(query) && !(trace.cause && onlyFailed(query)) && <Matches trace={trace} view={view} />}
@@ -128,15 +127,13 @@ function Row({ trace, longest, view }: { trace: FoundTrace; longest: number; vie
   );
   const spans = stats.reduce((sum, [, { spanCount = 0 }]) => sum + spanCount, 0);
   const errors = stats.reduce((sum, [, { errorCount = 0 }]) => sum + errorCount, 0);
-  const rootless = trace.rootServiceName === NO_ROOT;
-  const first = (rootless ? stats[0]?.[0] : trace.rootServiceName) ?? '';
+  const { service: first, name } = requestOf(trace);
   const others = stats.map(([name]) => name).filter((name) => name !== first);
   return (
     <a href={traceLink(trace, view)}>
       <time>{time(startMillis(trace), true)}</time>
       <span class="what">
-        <Service name={first || 'unnamed'} />{' '}
-        {rootless ? <em>the root span has not arrived</em> : <b>{visible(trace.rootTraceName ?? '')}</b>}
+        <Service name={first || 'unnamed'} /> <b>{visible(name)}</b>
         {hasFailed(trace) ? (
           <span class="badge">{trace.rootStatusCode ? `failed · ${trace.rootStatusCode}` : 'failed'}</span>
         ) : (
@@ -146,9 +143,9 @@ function Row({ trace, longest, view }: { trace: FoundTrace; longest: number; vie
             </span>
           )
         )}
-        {!hasFailed(trace) && errors > 0 && (
+        {!trace.cause && errors > 0 && (
           <span class="badge handled" title={visible(trace.otherErrors?.[0]?.message ?? '')}>
-            {count(trace.otherErrorCount ?? errors, 'handled error')}
+            {count(trace.otherErrorCount ?? errors, trace.outcome === 'handled' ? 'handled error' : 'error')}
           </span>
         )}
       </span>

@@ -1,4 +1,4 @@
-import type { FoundTrace } from '../../api/search';
+import { requestOf, type FoundTrace } from '../../api/search';
 import { hue } from '../../parts/colour';
 import { duration } from '../../parts/format';
 import type { View } from '../../state/url';
@@ -64,7 +64,7 @@ export function Scatter({ traces, view, ...chosen }: { traces: FoundTrace[]; vie
                 key={trace.traceID}
                 onPointerDown={(event) => event.stopPropagation()}
               >
-                <title>{`${trace.rootServiceName ?? ''} ${trace.rootTraceName ?? ''} ${duration(nanosOf(trace))}`}</title>
+                <title>{`${requestOf(trace).service} ${requestOf(trace).name} ${duration(nanosOf(trace))}`}</title>
                 {failed ? (
                   <path class="bad" d={`M${cx} ${cy - 6.5}l6.5 6.5l-6.5 6.5l-6.5 -6.5z`} />
                 ) : (

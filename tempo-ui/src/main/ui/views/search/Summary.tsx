@@ -2,8 +2,8 @@ import { countOf } from '../../api/metrics';
 import type { FoundTrace } from '../../api/search';
 import { measurable } from '../../api/server';
 import { amount, count } from '../../parts/format';
-import { FAILED, narrowed, ROOT } from '../../query/conditions';
-import { hasPipe, inTracesOf, ONE_PER_TRACE, selecting } from '../../query/spanFilters';
+import { FAILED, narrowed, ONE_PER_TRACE, ROOT, TOP } from '../../query/conditions';
+import { hasPipe, inTracesOf, selecting } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
@@ -34,26 +34,40 @@ export function Summary({
   const { noun, all, failed: failing } = countedBy(query);
   const ofSpans = noun === 'span';
   const onlyFailed = narrowed(query, FAILED) === query;
+  const listedFailed = traces.filter(hasFailed).length;
   const { value, running } = useAnswer(
     async (signal) => {
       const covered = await measurable(range);
       const ask = (spans: string, wanted: boolean) =>
         wanted && !measures(query) ? countOf(spans, covered.range, signal, 'with (sample=true)') : 0;
-      const [traces, spans, failed, withErrors] = await Promise.all([
+      const [traces, spans, failed, failedRoots, withErrors] = await Promise.all([
         ask(ofSpans ? inTracesOf(all, ONE_PER_TRACE) : all, more && !hasPipe(all)),
         ask(all, more && ofSpans),
-        ask(failing, (more || ofSpans) && !onlyFailed),
+        ask(failing, (more || ofSpans || listedFailed > 0) && !onlyFailed),
+        ask(narrowed(selecting(query), FAILED, ROOT), more && !ofSpans && !onlyFailed),
         ask(inTracesOf(narrowed(selecting(query), FAILED), ONE_PER_TRACE), more && !ofSpans && !onlyFailed),
       ]);
-      return { traces, spans, failed, withErrors, only: covered.only };
+      return { traces, spans, failed, failedRoots, withErrors, only: covered.only };
     },
-    [all, more, range, view.tenant],
+    [all, more, !more && listedFailed > 0, range, view.tenant],
   );
   const counted = running ? undefined : value;
   const spans = more
     ? (counted?.spans ?? 0)
     : traces.flatMap(({ spanSets }) => spanSets ?? []).reduce((sum, { matched = 0 }) => sum + matched, 0);
-  const failed = more || ofSpans ? (counted?.failed ?? 0) : traces.filter(hasFailed).length;
+  const failed = more || ofSpans ? (counted?.failed ?? 0) : listedFailed;
+  const hasRoots =
+    traces.filter(hasFailed).every(({ request }) => !request?.name) &&
+    (!more || counted?.failedRoots === counted?.failed);
+  const failedLink = (): View => {
+    if (ofSpans || onlyFailed) {
+      return { ...view, q: narrowed(query, FAILED) };
+    }
+    // No query selects a request that failed without the status error, such as a click.
+    return counted && counted.failed < failed
+      ? { ...view, p: 'errors' }
+      : { ...view, q: narrowed(query, FAILED, hasRoots ? ROOT : TOP) };
+  };
   const withErrors = more || ofSpans ? (counted?.withErrors ?? 0) : traces.filter(hasErrors).length;
   return (
     <p role="status">
@@ -64,10 +78,7 @@ export function Summary({
       {failed > 0 && (
         <>
           {' · '}
-          <a
-            class="wrongs"
-            href={linkTo({ ...view, q: ofSpans ? narrowed(query, FAILED) : narrowed(query, FAILED, ROOT) })}
-          >
+          <a class="wrongs" href={linkTo(failedLink())}>
             {`${figure(failed)} failed`}
           </a>
         </>

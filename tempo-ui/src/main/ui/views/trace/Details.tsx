@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
 import { textOf, visible } from '../../api/values';
@@ -5,12 +6,13 @@ import { count, duration, spanDuration, spanTime } from '../../parts/format';
 import { LongText } from '../../parts/LongText';
 import { Copy, Problem, Service } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
-import { change, linkTo } from '../../state/url';
+import { change } from '../../state/url';
 import { ABSENT, endOf, ERROR, idOf, KINDS, nameOf, serviceOf, type Trace } from '../../trace/model';
 import type { OpenTrace } from '../../trace/openTrace';
 import type { Details, SpanEvent } from '../../trace/otlp';
 import { Conversation } from './Conversation';
 import { Fields } from './Fields';
+import { LinksOfSpan, LinksToSpan } from './LinkedTraces';
 import { SidePanel } from './SidePanel';
 import { SpanLinks } from './SpanLinks';
 
@@ -41,7 +43,12 @@ export function DetailsOfSpan({ open, place, onClose }: { open: OpenTrace; place
       <Times trace={trace} place={place} />
       {failure !== undefined && <Problem failure={failure} />}
       {details && <SpanLinks trace={trace} place={place} details={details} />}
-      {details && <Values details={details} />}
+      {details && (
+        <Values details={details}>
+          {details.links.length > 0 && <LinksOfSpan open={open} place={place} links={details.links} />}
+          <LinksToSpan open={open} place={place} />
+        </Values>
+      )}
       <p class="hint">
         {details?.scope && `${visible(details.scope)} · `}
         {`span ${idOf(trace, place)}`}
@@ -103,9 +110,9 @@ export function outside(trace: Trace, place: number): string[] {
   ].filter(Boolean);
 }
 
-function Values({ details }: { details: Details }) {
+function Values({ details, children }: { details: Details; children: ComponentChildren }) {
   const [filter, setFilter] = useState('');
-  const { message, attributes, resource, events, links } = details;
+  const { message, attributes, resource, events } = details;
   return (
     <>
       {message && (
@@ -122,21 +129,7 @@ function Values({ details }: { details: Details }) {
           ))}
         </section>
       )}
-      {links.length > 0 && (
-        <section>
-          <h3>{count(links.length, 'link')}</h3>
-          {links.map((link) => (
-            <>
-              <p class="link">
-                <a
-                  href={linkTo({ p: 'trace', id: link.traceId, span: link.spanId })}
-                >{`Trace ${link.traceId.slice(0, 12)}…`}</a>
-              </p>
-              {link.attributes.length > 0 && <Fields attributes={link.attributes} scope="link" />}
-            </>
-          ))}
-        </section>
-      )}
+      {children}
       <section>
         <h3>Span</h3>
         {attributes.length + resource.length > MANY && (

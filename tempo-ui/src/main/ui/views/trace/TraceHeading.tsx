@@ -6,7 +6,7 @@ import { Copy, Problem, Service } from '../../parts/Parts';
 import { linkTo, show, useView } from '../../state/url';
 import type { ModelCalls } from '../../trace/annotations';
 import { downloadTrace } from '../../trace/download';
-import { ABSENT, nameOf, serviceOf, type Trace } from '../../trace/model';
+import { ABSENT, firstReceived, nameOf, serviceOf, type Trace } from '../../trace/model';
 import type { OpenTrace } from '../../trace/openTrace';
 import { returnToResults } from '../search/lastResults';
 
@@ -102,12 +102,6 @@ export function TraceHeading({ open, errors, handled, added, genAi, onError }: P
       </div>
     </section>
   );
-}
-
-/** The position of the first span that has been received: the root, if it has been. */
-export function firstReceived(trace: Trace): number {
-  const root = trace.status.findIndex((status, place) => status !== ABSENT && trace.parent[place]! < 0);
-  return root >= 0 ? root : Math.min(1, trace.count - 1);
 }
 
 /** How many services have spans in a trace. */

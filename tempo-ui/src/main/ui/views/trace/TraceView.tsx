@@ -10,7 +10,7 @@ import { currentSettings } from '../../state/settings';
 import { change, currentView, linkTo, useView } from '../../state/url';
 import { receivedIn, useCompleted } from '../../trace/completing';
 import { openedFile } from '../../trace/file';
-import { ABSENT, errorsIn, idOf, nameOf, placeOf, serviceOf } from '../../trace/model';
+import { ABSENT, errorsIn, firstReceived, idOf, nameOf, placeOf, serviceOf } from '../../trace/model';
 import { OpenTrace } from '../../trace/openTrace';
 import { foldingOf, foldingText, revealing, rowsOf, turned, type Folding } from '../../trace/rows';
 import { CauseBanner } from './CauseBanner';
@@ -18,11 +18,12 @@ import { DetailsOfSpan } from './Details';
 import { Events } from './Events';
 import { FindInTrace, useFound } from './FindInTrace';
 import { FlameGraph } from './FlameGraph';
+import { FailedConsumers } from './LinkedTraces';
 import { Minimap } from './Minimap';
 import { Repeats } from './Repeats';
 import type { Window } from './SpanTree';
 import { Statistics } from './Statistics';
-import { firstReceived, TraceHeading } from './TraceHeading';
+import { TraceHeading } from './TraceHeading';
 import { Waterfall } from './Waterfall';
 
 export function TraceView() {
@@ -145,7 +146,7 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
       <TraceHeading
         open={open}
         errors={errors.length}
-        handled={origin !== undefined && !diagnosis.cause}
+        handled={diagnosis.outcome === 'handled'}
         added={added}
         genAi={annotations?.genAi}
         onError={toError}
@@ -154,6 +155,7 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
       {undiagnosed instanceof Error && (
         <p class="note">{`The cause of the errors is not known: ${visible(undiagnosed.message)}`}</p>
       )}
+      <FailedConsumers open={open} />
       <Repeats open={open} />
       {notesOn(open).map((text) => (
         <p class="note">{text}</p>

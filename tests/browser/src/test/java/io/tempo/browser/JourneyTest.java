@@ -170,7 +170,7 @@ class JourneyTest {
         root.call("printer", "Feed paper", 1, 3).finish();
         tempo.send(shop.request());
         browser.open(tempo.address("/"));
-        browser.click(".found em", "the root span has not arrived");
+        browser.click(".found b", "Feed paper");
         browser.see(".row.absent", "not received");
         root.finish();
         tempo.send(shop.request());

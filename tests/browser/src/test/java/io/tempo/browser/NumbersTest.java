@@ -141,11 +141,15 @@ class NumbersTest {
     @Test
     void theMapCountsCalls(Browser browser) {
         browser.open(tempo.address("/ui/?p=map"));
+        browser.see(".calls", "refused");
         List<List<String>> rows = browser.rows(".calls tbody tr");
         assertThat(rows).hasSize(21);
         for (List<String> row : rows) {
             List<Sent> calls = calls(row.get(0), row.get(1));
-            checkCounts(row.get(2), row.get(3), calls);
+            // The coupons' only errors are 404s.
+            boolean refuses = row.get(1).equals("coupons.example");
+            assertThat(row.get(3).matches("0 · \\d+ refused")).isEqualTo(refuses);
+            checkCounts(row.get(2), row.get(3).replaceFirst("^0 · ", ""), calls);
             checkQuantile(row.get(4), calls, 0.95);
         }
         for (String callee : List.of("orders", "postgresql orders", "bank.example")) {
@@ -199,7 +203,7 @@ class NumbersTest {
                                     .mapToLong(s -> s.span().getStartTimeUnixNano())
                                     .summaryStatistics();
                     assertThat(browser.see(".error-groups > li:has(.examples a)", title).getText())
-                            .containsPattern("\\b" + spans.size() + " (failed|handled)")
+                            .containsPattern("\\b" + spans.size() + " (failed|of unknown effect)")
                             .containsSubsequence(
                                     "First",
                                     clock(starts.getMin()),

@@ -1,0 +1,144 @@
+package io.tempo.browser;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
+
+import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
+import io.opentelemetry.proto.trace.v1.ResourceSpans;
+import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.Span.SpanKind;
+import io.opentelemetry.proto.trace.v1.Status;
+import io.tempo.core.testing.Traces;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Requests that are sampled, lack their root, or go on in another trace. Each test has a minute of
+ * its own.
+ */
+@ExtendWith(ShopInBrowser.class)
+class RequestsTest {
+
+    private static final AtomicLong IDS = new AtomicLong();
+    private static final AtomicLong SECONDS = new AtomicLong(Instant.now().getEpochSecond());
+
+    @TempDir private static Path data;
+    private static RunningTempo tempo;
+
+    private final long second = SECONDS.addAndGet(-120);
+    private final ExportTraceServiceRequest.Builder spans = ExportTraceServiceRequest.newBuilder();
+
+    @BeforeAll
+    static void start() throws Exception {
+        tempo = new RunningTempo(data);
+    }
+
+    @AfterAll
+    static void stop() {
+        if (tempo != null) {
+            tempo.close();
+        }
+    }
+
+    @Test
+    void sampledRequestsCountForThoseThatWereDropped(Browser browser) throws Exception {
+        span("till", "GET /bill").setTraceState("ot=th:e");
+        fail(span("till", "GET /bill"), "disk full");
+        fail(span("till", "GET /bill"), "disk full");
+        open(browser, "explore");
+        browser.see(".chart", "2 in all · 20%");
+        browser.see(".groups tbody tr", "20%");
+        browser.see(".note", "These traces were sampled");
+    }
+
+    @Test
+    void theTopSpanStandsForARootThatNeverArrives(Browser browser) throws Exception {
+        span("refunds", "GET")
+                .setParentSpanId(id())
+                .addAttributes(Traces.attribute("url.path", "/open"));
+        fail(span("refunds", "POST /refund").setParentSpanId(id()), "busy");
+        open(browser, "search");
+        browser.see(".found", "GET /open");
+        browser.click(".summary a", "1 failed");
+        browser.see(".summary b", "1 trace");
+        browser.see(".found", "POST /refund");
+    }
+
+    @Test
+    void aMessageIsFollowedInBothDirections(Browser browser) throws Exception {
+        Span.Builder producer = span("shop", "send bills").setKind(SpanKind.SPAN_KIND_PRODUCER);
+        fail(span("billing", "process bills"), "invalid currency")
+                .addLinksBuilder()
+                .setTraceId(producer.getTraceId())
+                .setSpanId(producer.getSpanId());
+        open(browser, "map");
+        assertThat(browser.see(".calls tbody tr", "linked").getText())
+                .containsSubsequence("shop", "billing");
+        browser.click(".calls a", "linked");
+        browser.click(".found .cause", "invalid currency");
+        browser.click(".link a", "send bills");
+        browser.see(".cause", "A linked trace failed");
+        assertThat(browser.see(".link", "process bills").getText())
+                .contains("failed", "invalid currency");
+    }
+
+    @Test
+    void theMapKnowsOlderAttributesAndTellsRefusalsFromFailures(Browser browser) throws Exception {
+        fail(call("tax.example"), "").addAttributes(Traces.attribute("http.status_code", 404));
+        call("db-1").addAttributes(Traces.attribute("db.system", "postgresql"));
+        call("db-2").addAttributes(Traces.attribute("db.system", "postgresql"));
+        open(browser, "map");
+        assertThat(browser.see(".calls", "1 refused").getText())
+                .contains("tax.example", "postgresql db-1", "postgresql db-2");
+        assertThat(browser.count(".call.bad")).isZero();
+        browser.click(".calls a", "1 refused");
+        browser.see(".summary b", "1 trace");
+    }
+
+    private void open(Browser browser, String page) throws Exception {
+        tempo.send(spans.build());
+        browser.open(
+                tempo.address(
+                        "/ui/?p=%s&start=%d&end=%d".formatted(page, second - 30, second + 30)));
+    }
+
+    private Span.Builder call(String host) {
+        return span("shop", "call")
+                .setKind(SpanKind.SPAN_KIND_CLIENT)
+                .addAttributes(Traces.attribute("net.peer.name", host));
+    }
+
+    /** Adds a trace of one span. */
+    private Span.Builder span(String service, String name) {
+        ResourceSpans.Builder resource = spans.addResourceSpansBuilder();
+        resource.getResourceBuilder().addAttributes(Traces.attribute("service.name", service));
+        return resource.addScopeSpansBuilder()
+                .addSpansBuilder()
+                .setTraceId(id().concat(id()))
+                .setSpanId(id())
+                .setName(name)
+                .setStartTimeUnixNano(second * 1_000_000_000)
+                .setEndTimeUnixNano(second * 1_000_000_000 + 5_000_000);
+    }
+
+    private static Span.Builder fail(Span.Builder span, String message) {
+        return span.setStatus(
+                Status.newBuilder()
+                        .setCode(Status.StatusCode.STATUS_CODE_ERROR)
+                        .setMessage(message));
+    }
+
+    private static ByteString id() {
+        return ByteString.copyFrom(Longs.toByteArray(IDS.incrementAndGet()));
+    }
+}
