@@ -10,7 +10,6 @@ import io.tempo.core.search.SearchRequest;
 import io.tempo.core.split.JoinedTable;
 import io.tempo.core.split.TraceBatches;
 import io.tempo.core.traceql.engine.SearchStats;
-import io.tempo.querier.job.SampleRange;
 import io.tempo.querier.job.TableVisitor;
 import io.tempo.querier.job.Task;
 
@@ -20,7 +19,6 @@ import java.util.function.IntPredicate;
 /** Gives the batches of a job's split traces to its visitor. For one thread. */
 final class JoinedScan implements TraceBatches.Visitor {
     private final Task.OfTables<?> task;
-    private final SampleRange sample;
     private final TableVisitor<?> visitor;
     private final RunningJob job;
     private final SearchStats stats;
@@ -29,13 +27,11 @@ final class JoinedScan implements TraceBatches.Visitor {
 
     JoinedScan(
             Task.OfTables<?> task,
-            SampleRange sample,
             TableVisitor<?> visitor,
             RunningJob job,
             SearchStats stats,
             Unreadable unreadable) {
         this.task = task;
-        this.sample = sample;
         this.visitor = visitor;
         this.job = job;
         this.stats = stats;
@@ -68,7 +64,6 @@ final class JoinedScan implements TraceBatches.Visitor {
                 new SearchRequest(task.startNanos(), task.endNanos(), 0, job::isCancelled);
         return t ->
                 window.overlaps(starts[t], durations[t])
-                        && sample.contains(traces.traceId(t))
                         && visitor.wants(traces.traceId(t), starts[t], durations[t]);
     }
 

@@ -150,14 +150,15 @@ final class TableRun {
         visitor.skip(subset.without().union(split));
         wanted.forEach(this::visit);
         visitor.skip(TraceIds.NONE);
-        join(places.stream().map(place -> new TraceBatches.Share(place, split)).toList());
+        TraceIds drawn = split.filter(subset.sample()::contains);
+        join(places.stream().map(place -> new TraceBatches.Share(place, drawn)).toList());
     }
 
     /** Looks at split traces, each as a whole. */
     void join(List<TraceBatches.Share> shares) {
         try {
             new TraceBatches(shares, TraceBatches.MAX_BYTES, job::isCancelled)
-                    .forEach(new JoinedScan(task, subset.sample(), visitor, job, stats, unreadable));
+                    .forEach(new JoinedScan(task, visitor, job, stats, unreadable));
         } catch (IOException e) {
             unreadable.add(e);
         } finally {

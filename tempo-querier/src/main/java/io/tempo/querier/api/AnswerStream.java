@@ -22,10 +22,13 @@ final class AnswerStream<M extends Message> implements PartialAnswers<M> {
     /** Between messages. */
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /** Before the first one, so that first results show at once. */
+    private static final long FIRST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
     private final ServerCallStreamObserver<M> client;
     private final Function<M, M> difference;
     private final Function<M, List<M>> split;
-    private long sentNanos = System.nanoTime();
+    private long sentNanos = System.nanoTime() - INTERVAL_NANOS + FIRST_NANOS;
 
     /**
      * A stream.

@@ -9,6 +9,7 @@ import com.google.common.hash.Hashing;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.search.Stripes;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.CacheMetrics;
@@ -172,6 +173,10 @@ public final class ResultCache {
     /** A result holds only for the traces that its job had; a digest stands for their ids. */
     private static Object questionOf(Job job) {
         Object question = job.task() instanceof Task.OfTables<?> task ? task.key() : job.task();
+        if (job.scope() instanceof Scope.StoredBlock block
+                && !block.stripes().equals(Stripes.ALL)) {
+            question = List.of(question, block.stripes());
+        }
         if (job.subset().equals(TraceSubset.ALL) && !(job.scope() instanceof Scope.Shares)) {
             return question;
         }

@@ -21,6 +21,13 @@ final class SampleRun {
     /** Less data than this is read at once. */
     private static final long SMALL_BYTES = 32 << 20;
 
+    /**
+     * Of traces so rare that their range has more data than this, a part of the limit is enough.
+     */
+    private static final double USUAL_BYTES = 64 << 20;
+
+    private static final int LEAST_PART = 4;
+
     /** A round aims at this many times the traces that are needed. */
     private static final double MARGIN = 1.2;
 
@@ -41,26 +48,34 @@ final class SampleRun {
 
     SampleAnswer draw() throws InterruptedException {
         SplitTraces split = new SplitTraces(session, task);
-        List<PlannedJob> joins = split.findAll();
+        split.findAll();
         List<PlannedJob> scans =
                 session.newestFirst(task, session.select(task), 1).stream()
                         .flatMap(split::without)
                         .toList();
-        List<PlannedJob> jobs = Stream.concat(scans.stream(), joins.stream()).toList();
         int wanted = task.limits().traces();
         TopTraces top = new TopTraces(task.order(), wanted, () -> 0, Long.MAX_VALUE);
+        double affordable = USUAL_BYTES / scans.stream().mapToLong(PlannedJob::bytes).sum();
         double share = 0;
         double next = Math.max(extent.minShare(), firstShare(scans));
-        while (share < extent.maxShare() && top.size() < wanted) {
+        while (share < extent.maxShare()
+                && top.size() < (share < affordable ? wanted : Math.ceilDiv(wanted, LEAST_PART))) {
             SampleRange range =
                     new SampleRange(share, Math.min(extent.maxShare(), next > 0.5 ? 1 : next));
             session.run(
-                    jobs.stream().flatMap(job -> within(job, range).stream()).toList(),
+                    Stream.concat(
+                                    split.joins(range).stream(),
+                                    scans.stream().flatMap(job -> within(job, range).stream()))
+                            .toList(),
                     new SearchMerger(task, top, session.sources()),
                     session.config().search().concurrentJobs(),
                     _ -> {});
             share = range.to();
-            next = share * Math.min(MAX_GROWTH, MARGIN * wanted / top.size());
+            double forAll = share * MARGIN * wanted / top.size();
+            next =
+                    Math.min(
+                            share * MAX_GROWTH,
+                            Math.clamp(affordable, forAll / LEAST_PART, forAll));
         }
         return SampleAnswer.of(top.results(), share, session.work().unreadable());
     }

@@ -2,12 +2,16 @@ package io.tempo.querier.frontend;
 
 import com.google.common.primitives.Ints;
 
+import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.search.Conditions;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
+import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 
 import java.util.HashSet;
@@ -33,6 +37,9 @@ final class SearchRun {
 
     /** A later round takes up to so many traces more than the limit. */
     private static final int MAX_EXTRA_TRACES = 1024;
+
+    /** Their rows are scanned a second time. */
+    private static final int MAX_EXACT_JOBS = 8;
 
     private final QuerySession session;
     private final SearchTask asked;
@@ -106,6 +113,9 @@ final class SearchRun {
                                 session.select(task),
                                 session.config().search().targetBytesPerJob());
         if (scansParts) {
+            if (task.usesIndex() && task.since() == 0) {
+                runJobs(exactMatches(task), merger, streamed);
+            }
             runJobs(scans, merger, streamed);
             return;
         }
@@ -122,6 +132,31 @@ final class SearchRun {
             scans = ready.get(false);
             step *= GROWTH;
         } while (!split.isComplete());
+    }
+
+    /**
+     * A word may be a part of any value, but an id is mostly a whole one, which needles find at
+     * once.
+     */
+    private List<PlannedJob> exactMatches(SearchTask task) throws InterruptedException {
+        Optional<Condition> exact =
+                task.partFilters().stream()
+                        .flatMap(filter -> Conditions.ofExactWord(filter).stream())
+                        .findFirst();
+        if (exact.isEmpty()) {
+            return List.of();
+        }
+        BlockSelection selection = session.selector().open(session.blocks(), task);
+        selection.exclude(exact.get());
+        selection.findStripes(exact.get());
+        return JobPlanner.plan(session.sources(), task, 1, 1).stream()
+                .filter(
+                        job ->
+                                job.job().scope() instanceof Scope.StoredBlock block
+                                        && selection.isIndexed(block.meta()))
+                .flatMap(job -> selection.cut(job).stream())
+                .limit(MAX_EXACT_JOBS)
+                .toList();
     }
 
     private Predicate<TraceId> arrived() {

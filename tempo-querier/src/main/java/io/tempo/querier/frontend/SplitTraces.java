@@ -121,6 +121,18 @@ final class SplitTraces {
         return found.containsKey(place) ? found.get(place).traces() : TraceIds.NONE;
     }
 
+    /** The jobs that judge a sample of the traces found so far. */
+    List<PlannedJob> joins(SampleRange sample) {
+        TraceIds drawn =
+                sample.among(
+                        TraceIds.union(found.values().stream().map(PlaceShare::traces).toList()));
+        return JoinPlanner.plan(
+                task,
+                found.values().stream()
+                        .map(share -> share.with(share.traces().filter(drawn::contains)))
+                        .toList());
+    }
+
     /** The stored blocks that have parts of the traces found so far. */
     List<BlockMeta> blocks() {
         return found.values().stream().flatMap(share -> share.stored().stream()).toList();

@@ -5,6 +5,7 @@ import com.google.common.hash.Hashing;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.stream.IntStream;
 
@@ -13,7 +14,7 @@ import java.util.stream.IntStream;
  *
  * <p>Blocks are sorted by id, so where ids are random, the lot is the id's place among all ids, and
  * a sample has neighbouring rows on few pages. Ids that count up, begin with a time or have only 64
- * bits crowd together. Their lot is a hash, as is that of recent and of split traces.
+ * bits crowd together. Their lot is a hash, as is that of traces in memory.
  *
  * @param from included
  * @param to excluded
@@ -25,7 +26,7 @@ public record SampleRange(double from, double to) {
     private static final long ORIGIN = 0xA000_0000_0000_0000L;
 
     /** A smaller block has few pages, and too few ids to tell whether they are random. */
-    private static final int MIN_TRACES = 1024;
+    private static final int MIN_TRACES = 256;
 
     /** So many ids are a crowd if they lie within the usual gap between two. */
     private static final int CROWD = 12;
@@ -71,6 +72,11 @@ public record SampleRange(double from, double to) {
                                         ? contains(ids.get(row))
                                         : contains(fraction(ids.get(row).high() - ORIGIN)))
                 .toArray();
+    }
+
+    /** Those of some traces that are in the sample, as if they were a block. */
+    public TraceIds among(TraceIds ids) {
+        return TraceIds.of(Arrays.stream(rows(ids, ids.size())).mapToObj(ids::get).toList());
     }
 
     private static BitSet crowded(TraceIds ids, long blockTraces) {

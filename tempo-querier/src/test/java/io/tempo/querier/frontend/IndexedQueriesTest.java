@@ -42,9 +42,11 @@ import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -324,6 +326,42 @@ final class IndexedQueriesTest {
 
             assertThat(explained.use.excluded()).isEqualTo(1);
             assertThat(kit.indexes.survey(IndexKit.TENANT).dayFiles()).isEmpty();
+        }
+    }
+
+    @Test
+    void aWordThatIsAWholeValueIsFoundBeforeNewerBlocksAreScanned() throws Exception {
+        IndexKit kit = new IndexKit();
+        for (int block = 0; block < 6; block++) {
+            TestSpans out = new TestSpans();
+            for (int i = 0; i < 2000; i++) {
+                int trace = 1 + 2000 * block + i;
+                out.begin(trace, 1, 0)
+                        .time(START + trace * 1_000_000_000L, 1)
+                        .attribute("user", trace == 12_000 ? "for u-7" : "u-" + trace)
+                        .end();
+            }
+            kit.write(out.columns());
+        }
+        kit.indexAll();
+        try (IndexKit.Server server = kit.server()) {
+            SearchTask task =
+                    new SearchTask(
+                            new SearchTask.Question.TraceQlQuery("{ words(`u-7`) }"),
+                            new SearchTask.Limits(START, 2 * START, 20, 3, 1L << 30));
+            Set<Long> seen = new LinkedHashSet<>();
+
+            SearchAnswer answer =
+                    server.frontend.search(
+                            FrontendKit.query(),
+                            task,
+                            soFar ->
+                                    soFar.get().traces().forEach(t -> seen.add(t.traceId().low())));
+
+            assertThat(seen).startsWith(7L);
+            assertThat(answer.traces())
+                    .map(trace -> trace.traceId().low())
+                    .containsExactly(12_000L, 7L);
         }
     }
 

@@ -39,8 +39,8 @@ final class BlockTraceTable implements TraceTable {
     /** What a query that relates spans to each other needs for one of them. */
     private static final long COLUMN_BYTES_A_SPAN = 100;
 
-    /** Decoded bytes for each stored one, at least. */
-    private static final int COMPRESSION = 3;
+    /** Decoded bytes for each stored one, about. */
+    private static final int COMPRESSION = 4;
 
     private final RowRange rows;
     private final BlockSchema schema;

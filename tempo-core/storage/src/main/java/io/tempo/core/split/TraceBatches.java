@@ -26,6 +26,9 @@ public final class TraceBatches {
     /** Heap bytes of a batch with more than one trace, at most. */
     public static final long MAX_BYTES = 48 << 20;
 
+    /** The times of traces take at most this part of the bytes of their spans. */
+    private static final int TIMES_PART = 16;
+
     /** The traces of which a place has a part. */
     public record Share(Place place, TraceIds traces) {}
 
@@ -85,52 +88,62 @@ public final class TraceBatches {
      */
     public void forEach(Visitor visitor) throws IOException {
         try {
-            visit(TraceIds.union(shares.stream().map(Share::traces).toList()), visitor);
+            visit(TraceIds.union(shares.stream().map(Share::traces).toList()), false, visitor);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
     }
 
-    private void visit(TraceIds range, Visitor visitor) throws IOException {
-        long pieces = range.isEmpty() ? 0 : visitOrDivide(range, visitor);
-        if (pieces > 0 && range.size() == 1) {
-            visitor.tooLarge(range.get(0));
+    /** The traces of a batch that was too large, to be visited in pieces. */
+    private record Division(TraceIds traces, boolean areWanted, long pieces) {}
+
+    private void visit(TraceIds traces, boolean areWanted, Visitor visitor) throws IOException {
+        Division division = traces.isEmpty() ? null : visitOrDivide(traces, areWanted, visitor);
+        if (division == null) {
             return;
         }
-        pieces = Math.min(pieces, range.size());
+        if (traces.size() == 1) {
+            visitor.tooLarge(traces.get(0));
+            return;
+        }
+        int count = division.traces.size();
+        long pieces = Math.min(division.pieces, count);
         for (long i = 0; i < pieces; i++) {
             visit(
-                    range.slice(
-                            (int) (range.size() * i / pieces),
-                            (int) (range.size() * (i + 1) / pieces)),
+                    division.traces.slice(
+                            (int) (count * i / pieces), (int) (count * (i + 1) / pieces)),
+                    division.areWanted,
                     visitor);
         }
     }
 
-    /** Returns the number of pieces to visit instead; 0 if the range is done. */
-    private long visitOrDivide(TraceIds range, Visitor visitor) throws IOException {
+    /** Returns null if the traces are done. */
+    private Division visitOrDivide(TraceIds traces, boolean areWanted, Visitor visitor)
+            throws IOException {
         if (cancelled.getAsBoolean()) {
             throw new CancellationException("reading split traces was cancelled");
         }
-        JoinedTable all = open(range, new PartReads(visitor.nextBatch())).orElse(null);
-        if (all == null) {
-            return 2;
+        boolean isSingle = traces.size() == 1;
+        JoinedTable all = open(traces, new PartReads(visitor.nextBatch())).orElse(null);
+        if (all == null || (!isSingle && all.memoryBytes(false) / TIMES_PART > MAX_BYTES)) {
+            return new Division(traces, areWanted, 2);
         }
-        JoinedTable table = all.where(visitor.wanted(all));
-        long limit = range.size() == 1 ? maxTraceBytes : Math.min(MAX_BYTES, maxTraceBytes);
+        JoinedTable table = areWanted ? all : all.where(visitor.wanted(all));
+        long limit = isSingle ? maxTraceBytes : Math.min(MAX_BYTES, maxTraceBytes);
         long bytes = table.memoryBytes(visitor.needsAttributes());
-        if (bytes <= limit || range.size() == 1) {
+        if (bytes <= limit || isSingle) {
             // That was an estimate for average traces, and split ones tend to be large.
             bytes = table.measuredBytes(visitor.needsAttributes());
         }
         if (bytes > limit) {
             // With some room, so that uneven pieces are not divided again.
-            return Math.ceilDiv(bytes + bytes / 4, limit);
+            return new Division(
+                    JoinedTable.idsOf(table), true, Math.ceilDiv(bytes + bytes / 4, limit));
         }
         if (table.traceCount() > 0) {
             visitor.visit(table, bytes);
         }
-        return 0;
+        return null;
     }
 
     private Optional<JoinedTable> open(TraceIds range, PartReads reads) throws IOException {
@@ -138,7 +151,11 @@ public final class TraceBatches {
         reads.round(
                 IntStream.range(0, shares.size()).boxed().toList(),
                 i -> {
-                    TraceIds ids = shares.get(i).traces.between(range.get(0), range.last());
+                    TraceIds ids =
+                            shares.get(i)
+                                    .traces
+                                    .between(range.get(0), range.last())
+                                    .filter(range::contains);
                     if (!ids.isEmpty()) {
                         parts.put(i, shares.get(i).place.parts(ids, reads));
                     }

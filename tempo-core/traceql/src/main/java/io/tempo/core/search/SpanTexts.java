@@ -33,7 +33,7 @@ final class SpanTexts {
     /** The keys that {@link #readAhead} fetches; one that is missing here only costs a round. */
     private static final Pattern DESCRIBING_KEYS =
             Pattern.compile(
-                    "(error|exception|peer|server|net(work)?\\.peer)(\\..*)?|.*\\.status_code"
+                    "(error|exception|peer|server|net\\.peer)(\\..*)?|.*\\.status_code"
                             + "|url\\.(full|path)|http\\.(url|path|target)|message|level");
 
     /** By number, as in grpc/doc/statuscodes.md. */

@@ -169,7 +169,7 @@ public final class BlockSelection {
     /**
      * After {@link #exclude}, whose pages this needs, finds the stripes where a condition holds.
      */
-    void findStripes(Condition condition) throws InterruptedException {
+    public void findStripes(Condition condition) throws InterruptedException {
         IdentityHashMap<IndexedBlocks, BitSet> left = new IdentityHashMap<>();
         indexed().forEach(each -> left.put(each, rowGroups(each)));
         left.values().removeIf(rowGroups -> rowGroups.cardinality() > MAX_STRIPED_ROW_GROUPS);
@@ -299,7 +299,8 @@ public final class BlockSelection {
         };
     }
 
-    private boolean isIndexed(BlockMeta meta) {
+    /** Whether a block has a usable index. */
+    public boolean isIndexed(BlockMeta meta) {
         return choices.containsKey(meta) && choices.get(meta).rowGroups != null;
     }
 

@@ -38,6 +38,12 @@ public sealed interface Condition {
     /** Each word is in some value. None of them can be an id. */
     record HasWords(SearchWords words) implements Condition {}
 
+    /**
+     * A needle has this string or number. Unlike the others, this excludes row groups that have the
+     * value without a needle, so it only tells where to look first.
+     */
+    record HasNeedle(Static value) implements Condition {}
+
     /** There are spans of this trace. */
     record HasTrace(TraceId id) implements Condition {}
 }

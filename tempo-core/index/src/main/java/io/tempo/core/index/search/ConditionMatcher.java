@@ -50,6 +50,7 @@ final class ConditionMatcher {
                 yield kept;
             }
             case Comparison comparison -> compare(comparison, among);
+            case Condition.HasNeedle needle -> byNeedles(hash(needle.value()), among, among);
             case Condition.HasWords words -> WordMatcher.matching(file, words.words(), among);
             case Condition.HasTrace trace ->
                     byNeedles(Needles.hash(trace.id()), among, summary.coverage().traceIds());
@@ -77,7 +78,7 @@ final class ConditionMatcher {
                         && field.present().equals(field.unlisted());
             }
             case Condition.HasWords _ -> false;
-            case Condition.HasTrace _ -> true;
+            case Condition.HasTrace _, Condition.HasNeedle _ -> true;
         };
     }
 
@@ -157,6 +158,7 @@ final class ConditionMatcher {
             }
             case Comparison comparison when !hashed(comparison, only).isEmpty() ->
                     stripes(hash(comparison.literal()), rowGroup);
+            case Condition.HasNeedle needle -> stripes(hash(needle.value()), rowGroup);
             case Condition.HasTrace trace when summary.coverage().traceIds().get(rowGroup) ->
                     stripes(Needles.hash(trace.id()), rowGroup);
             default -> matching(condition, only).isEmpty() ? 0 : ALL_STRIPES;

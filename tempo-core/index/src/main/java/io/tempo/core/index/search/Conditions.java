@@ -28,6 +28,7 @@ import io.tempo.core.traceql.engine.TextComparison;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -72,6 +73,32 @@ public final class Conditions {
             stages.add(condition);
         }
         return allOf(stages);
+    }
+
+    /**
+     * Where the first word of a {@code words()} filter is a whole rare value; empty for other
+     * filters.
+     */
+    public static Optional<Condition> ofExactWord(Pipeline filter) {
+        if (!(filter.stages().getFirst()
+                instanceof SpansetFilter(FieldExpression.Words(SearchWords words, _), _))) {
+            return Optional.empty();
+        }
+        List<Condition> needles = new ArrayList<>();
+        needles.add(
+                new Condition.HasNeedle(
+                        new Static.StringValue(SearchWords.split(words.source()).getFirst())));
+        words.probe()
+                .ifPresent(
+                        probe ->
+                                probe.number()
+                                        .ifPresent(
+                                                number ->
+                                                        needles.add(
+                                                                new Condition.HasNeedle(
+                                                                        new Static.FloatValue(
+                                                                                number)))));
+        return Optional.of(anyOf(needles));
     }
 
     public static Condition allOf(List<Condition> operands) {
