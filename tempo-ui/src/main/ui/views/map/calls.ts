@@ -102,7 +102,7 @@ export async function callsOf(
 ): Promise<Graph & { complete(signal: AbortSignal): Promise<Graph> }> {
   const { valuesOf } = await trafficIn(range);
   const ask = (where: string, measure: string, by: string[], time = range, until = signal) =>
-    valuesOf(`${inTracesOf(query, where)} | ${measure} by (${by.join(', ')})`, time, until);
+    valuesOf(`${inTracesOf(query, where)} | ${measure} by (${by.join(', ')}) with (sample=true)`, time, until);
   const places = new Map<string, Place>();
   const calls = new Map<string, Call>();
   const place = (kind: Place['kind'], name: string) => {

@@ -18,17 +18,20 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 
 /**
- * Plans the jobs that judge split traces. A job has a range of the ids of one day, so that it reads
- * a page once for all traces in it. Parts that are further apart than {@link Place#REACH} go to
- * different jobs, whichever way they were found, so that a trace ranks the same on every page of a
- * search.
+ * Plans the jobs that judge split traces. A job has a range of the ids of neighbouring places, so
+ * that it reads a page once for all traces in it. Parts that are further apart than {@link
+ * Place#REACH} go to different jobs, whichever way they were found, so that a trace ranks the same
+ * on every page of a search.
  */
 final class JoinPlanner {
     private static final int TRACES_PER_JOB = 16_384;
-    private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
+
+    /**
+     * Each job costs requests to all its places, so many small blocks are divided by time first.
+     */
+    private static final int PLACES_PER_JOB = 16;
 
     private final Task.OfTables<?> task;
 
@@ -39,7 +42,7 @@ final class JoinPlanner {
     private final List<PlannedJob> jobs = new ArrayList<>();
 
     /** A trace has a second cluster if some of its parts are far from the first. */
-    private record BatchKey(long day, int cluster) {}
+    private record BatchKey(int places, int cluster) {}
 
     private static final class Batch {
         final Map<Integer, TraceIds.Builder> byPlace = new TreeMap<>();
@@ -50,6 +53,7 @@ final class JoinPlanner {
         this.task = task;
         this.places =
                 shares.stream()
+                        .filter(share -> !share.traces().isEmpty())
                         .sorted(
                                 Comparator.comparingLong((PlaceShare share) -> share.times().min())
                                         .thenComparing(
@@ -95,7 +99,7 @@ final class JoinPlanner {
                 add(
                         id,
                         holders.subList(from, to),
-                        new BatchKey(times.max() / DAY_NANOS, cluster++));
+                        new BatchKey(holders.get(to - 1) / PLACES_PER_JOB, cluster++));
             }
         }
     }

@@ -8,7 +8,10 @@ import io.tempo.querier.job.SampleRange;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -36,14 +39,31 @@ final class SampleRun {
     /** Fewer traces of a block cost as much, since whole pages are read. */
     private static final double MIN_TRACES_OF_BLOCK = 32;
 
+    /** Where every block is read, each gives about a page at once: that saves rounds. */
+    private static final double PAGE_TRACES = 128;
+
+    /** Its multiples spread the blocks that are read evenly over the time. */
+    private static final double GOLDEN_RATIO = 0.618_033_988_749_895;
+
     private final QuerySession session;
     private final SearchTask task;
     private final SampleExtent extent;
+
+    /** A number from 0 to 1 for each stored block. */
+    private final Map<UUID, Double> lots = new HashMap<>();
 
     SampleRun(QuerySession session, SearchTask task, SampleExtent extent) {
         this.session = session;
         this.task = task;
         this.extent = extent;
+        for (BlockMeta block :
+                session.blocks().stream()
+                        .sorted(
+                                Comparator.comparing(BlockMeta::endTime)
+                                        .thenComparing(BlockMeta::blockId))
+                        .toList()) {
+            lots.put(block.blockId(), (lots.size() * GOLDEN_RATIO) % 1);
+        }
     }
 
     SampleAnswer draw() throws InterruptedException {
@@ -95,7 +115,13 @@ final class SampleRun {
                                                     / Math.max(1, block.size()))
                             .orElse(0.0);
         }
-        return bytes <= SMALL_BYTES ? 1 : MARGIN * task.limits().traces() / traces;
+        long places =
+                extent.isOfAllBlocks()
+                        ? scans.stream().map(PlannedJob::place).distinct().count()
+                        : 0;
+        return bytes <= SMALL_BYTES
+                ? 1
+                : Math.max(MARGIN * task.limits().traces(), PAGE_TRACES * places) / traces;
     }
 
     private static Optional<BlockMeta> blockOf(PlannedJob job) {
@@ -109,7 +135,10 @@ final class SampleRun {
     private Optional<PlannedJob> within(PlannedJob job, SampleRange range) {
         SampleRange own =
                 blockOf(job)
-                        .filter(_ -> !extent.isOfAllBlocks())
+                        .filter(
+                                block ->
+                                        !extent.isOfAllBlocks()
+                                                && lots.containsKey(block.blockId()))
                         .map(
                                 block ->
                                         new SampleRange(
@@ -125,11 +154,8 @@ final class SampleRun {
      * What a block gives to a share of all data: on average that share, and the same in every
      * query.
      */
-    private static double shareOf(BlockMeta block, double share) {
+    private double shareOf(BlockMeta block, double share) {
         double least = Math.min(1, MIN_TRACES_OF_BLOCK / block.totalObjects());
-        UUID id = block.blockId();
-        double lot =
-                SampleRange.hashedLot(id.getMostSignificantBits(), id.getLeastSignificantBits());
-        return lot * least < share ? Math.max(least, share) : 0;
+        return lots.get(block.blockId()) * least < share ? Math.max(least, share) : 0;
     }
 }

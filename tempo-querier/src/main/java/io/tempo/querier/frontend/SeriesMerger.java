@@ -1,5 +1,6 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
@@ -9,9 +10,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SeriesTask;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Adds up the series of a metrics query, in order, since sums of floats depend on it. */
@@ -19,6 +18,14 @@ final class SeriesMerger implements Merger {
 
     /** Jobs to begin with; their results show how many fit in memory. */
     private static final int FIRST_JOBS = 32;
+
+    /**
+     * Rollups count the parts of split traces. Up to so many bytes of blocks are scanned instead.
+     */
+    private static final long MAX_SCANNED_BYTES = 4L << 30;
+
+    /** Likewise, for a query that allows an estimate. */
+    private static final long MAX_ESTIMATE_BYTES = 512 << 20;
 
     private final QuerySession session;
     private final SeriesTask task;
@@ -36,29 +43,42 @@ final class SeriesMerger implements Merger {
     /** Asks the rollups, and scans what they cannot answer. */
     MetricsAnswer answer(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
         BlockSelection selection = session.selector().open(session.blocks(), task);
-        Optional<SplitTraces> split =
-                task.needsWholeTraces()
-                        ? Optional.of(new SplitTraces(session, task))
-                        : Optional.empty();
-        List<PlannedJob> jobs = new ArrayList<>();
-        if (split.isPresent()) {
-            jobs.addAll(split.get().findAll());
-            selection.exclude(task.condition());
-            selection.withSplitTraces(split.get().blocks());
-        }
-        RollupAnswers.add(task.plan(), selection, all);
-        selection.exclude(task.condition());
-        var config = session.config().metrics();
-        for (PlannedJob scan : session.newestFirst(task, selection, config.targetBytesPerJob())) {
-            split.map(traces -> traces.without(scan)).orElse(Stream.of(scan)).forEach(jobs::add);
-        }
-        jobs.sort(PlannedJob.NEWEST_FIRST);
         session.run(
-                jobs,
+                task.needsWholeTraces() ? wholeTraceJobs(selection) : scans(selection),
                 this,
-                config.concurrentJobs(),
+                session.config().metrics().concurrentJobs(),
                 run -> partial.changed(() -> finish(firstIntervalAfter(run.completeFromNanos()))));
         return finish(0);
+    }
+
+    /** The jobs for what the indexes leave. */
+    private List<PlannedJob> scans(BlockSelection selection) throws InterruptedException {
+        RollupAnswers.add(task.plan(), selection, all);
+        selection.exclude(task.condition());
+        return session.newestFirst(task, selection, session.config().metrics().targetBytesPerJob());
+    }
+
+    private List<PlannedJob> wholeTraceJobs(BlockSelection selection) throws InterruptedException {
+        long bytes =
+                session.blocks().stream()
+                        .filter(selection::isIndexed)
+                        .mapToLong(BlockMeta::size)
+                        .sum();
+        if (bytes > (task.allowsEstimate() ? MAX_ESTIMATE_BYTES : MAX_SCANNED_BYTES)) {
+            RollupAnswers.add(task.plan(), selection, all);
+            if (selection.hasAnswers() && !task.allowsEstimate()) {
+                session.lacks(
+                        "in over %d GiB of blocks, rollups count split traces part by part: ask for a shorter time range, or add with (index=false)"
+                                .formatted(MAX_SCANNED_BYTES >> 30));
+            }
+        }
+        SplitTraces split = new SplitTraces(session, task, block -> !selection.isScanned(block));
+        List<PlannedJob> joins = split.findAll();
+        selection.exclude(task.condition());
+        selection.withSplitTraces(split.blocks());
+        return Stream.concat(joins.stream(), scans(selection).stream().flatMap(split::without))
+                .sorted(PlannedJob.NEWEST_FIRST)
+                .toList();
     }
 
     @Override

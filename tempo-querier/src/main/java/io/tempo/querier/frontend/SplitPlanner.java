@@ -49,11 +49,13 @@ final class SplitPlanner {
         this.task = task;
     }
 
-    /** The jobs, newest first. */
-    static List<PlannedJob> plan(QuerySession session, Task.OfTables<?> task)
+    /** The jobs, newest first; {@code ignored} blocks are in none. */
+    static List<PlannedJob> plan(
+            QuerySession session, Task.OfTables<?> task, Predicate<BlockMeta> ignored)
             throws InterruptedException {
         SplitPlanner planner = new SplitPlanner(session, task);
         planner.listPlaces();
+        planner.places.removeIf(place -> place.stored().filter(ignored).isPresent());
         planner.addJobs(planner.targets(), PERIODS);
         planner.jobs.sort(PlannedJob.NEWEST_FIRST);
         return planner.jobs;

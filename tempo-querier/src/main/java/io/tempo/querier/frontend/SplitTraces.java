@@ -46,9 +46,15 @@ final class SplitTraces {
     private long parts;
 
     SplitTraces(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
+        this(session, task, _ -> false);
+    }
+
+    /** Without the parts in some blocks. */
+    SplitTraces(QuerySession session, Task.OfTables<?> task, Predicate<BlockMeta> ignored)
+            throws InterruptedException {
         this.session = session;
         this.task = task;
-        this.pending = new ArrayDeque<>(SplitPlanner.plan(session, task));
+        this.pending = new ArrayDeque<>(SplitPlanner.plan(session, task, ignored));
         pending.forEach(job -> targetsOf(job).forEach(unknown::add));
     }
 

@@ -48,14 +48,13 @@ public record SampleRange(double from, double to) {
     }
 
     /** A lot that depends neither on the order of ids nor on the random order of searches. */
-    public static double hashedLot(long high, long low) {
-        return fraction(
-                Hashing.murmur3_128().newHasher().putLong(high).putLong(low).hash().asLong());
+    private static double hashedLot(TraceId id) {
+        return fraction(Hashing.murmur3_128().hashBytes(id.toBytes()).asLong());
     }
 
     /** Whether a trace is in the sample by its hashed lot. */
     public boolean contains(TraceId id) {
-        return isAll() || contains(hashedLot(id.high(), id.low()));
+        return isAll() || contains(hashedLot(id));
     }
 
     private boolean contains(double lot) {

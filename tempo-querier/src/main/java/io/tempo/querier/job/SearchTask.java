@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -39,6 +40,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     private final TraceOrder order;
     private final boolean usesIndex;
     private final boolean needsWholeTraces;
+    private final LongPredicate durations;
     private final Supplier<List<Pipeline>> partFilters;
 
     /** Only the query-frontend needs it. */
@@ -107,6 +109,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 this.condition = () -> Conditions.of(query);
                 this.needsWholeTraces = SpanRelations.needsWholeTraces(query);
                 this.partFilters = () -> SpanRelations.partFilters(query);
+                this.durations = SpanRelations.traceDurations(query);
             }
             case Question.Tags tags -> {
                 TagSearch byTags = new TagSearch(tags.tags(), tags.minNanos(), tags.maxNanos());
@@ -115,6 +118,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 this.needsWholeTraces =
                         tags.tags().size() > 1 || tags.minNanos() > 0 || tags.maxNanos() > 0;
                 this.partFilters = () -> tags.tags().isEmpty() ? List.of() : byTags.filters();
+                this.durations = nanos -> nanos >= tags.minNanos();
                 this.condition =
                         () ->
                                 Conditions.allOf(
@@ -263,7 +267,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
             @Override
             public boolean wants(TraceId id, long startNanos, long durationNanos) {
-                return top.mayEnter(id, startNanos, durationNanos);
+                return durations.test(durationNanos) && top.mayEnter(id, startNanos, durationNanos);
             }
 
             @Override

@@ -3,6 +3,7 @@ package io.tempo.querier.job;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
@@ -14,6 +15,7 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.PartialSeries;
 
 import java.util.List;
+import java.util.function.LongPredicate;
 import java.util.function.LongConsumer;
 
 /** What a metrics query counts and measures. Immutable. */
@@ -40,6 +42,11 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
     public MetricsPlan plan() {
         return plan;
+    }
+
+    /** Whether the hint {@code sample=true} asks for an estimate where that is much faster. */
+    public boolean allowsEstimate() {
+        return parsed.hints().findBoolean("sample").orElse(false);
     }
 
     @Override
@@ -87,6 +94,7 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     @Override
     public TableVisitor<Answer.Series> begin(JobControl control) {
         PartialSeries all = plan.empty();
+        LongPredicate durations = SpanRelations.traceDurations(parsed);
         return new TableVisitor<>() {
             private TraceIds skipped = TraceIds.NONE;
 
@@ -98,6 +106,11 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
             @Override
             public boolean mayGainFrom(TraceTable table) {
                 return plan.mayMatch(table);
+            }
+
+            @Override
+            public boolean wants(TraceId id, long startNanos, long durationNanos) {
+                return durations.test(durationNanos);
             }
 
             @Override

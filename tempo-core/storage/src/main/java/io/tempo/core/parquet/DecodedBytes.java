@@ -40,6 +40,11 @@ final class DecodedBytes {
         count(chunk.start(), (long) (bytes * share));
     }
 
+    /** Counts the rows that have been collected from several pages so far. */
+    void gathered(ChunkMeta chunk, RowGather rows) {
+        count(chunk.start(), rows.memoryBytes());
+    }
+
     private void count(long key, long bytes) {
         // Views without a gate may be shared among threads.
         if (!gate.equals(ReadGate.OPEN)) {

@@ -352,6 +352,7 @@ public final class ParquetFile {
                             : decodeRows(chunk, offsets, first, rows.get(to - 1) + 1, seen);
             try {
                 gathered.add(data, rows.single, from, to);
+                decoded.gathered(chunk, gathered);
             } catch (MalformedException e) {
                 throw chunk.damaged(chunk.start(), e);
             }

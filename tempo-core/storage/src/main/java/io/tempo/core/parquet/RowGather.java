@@ -95,6 +95,12 @@ final class RowGather {
         return strings.add(ofPage, id);
     }
 
+    long memoryBytes() {
+        return 2L * entries
+                + (long) Long.BYTES * values
+                + (strings == null ? 0 : strings.build().memoryBytes());
+    }
+
     LeafData build() {
         boolean isText = leaf.type() == PhysicalType.BYTE_ARRAY;
         ByteStrings all = strings == null ? dictionary : strings.build();

@@ -12,6 +12,7 @@ import io.tempo.core.traceql.SpansetExpression.WrappedPipeline;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 
 /** Tells what a validated query can know from a part of a trace. */
@@ -41,6 +42,32 @@ public final class SpanRelations {
         return required.stream()
                 .map(one -> new Pipeline(List.of(new SpansetFilter(one, one.at())), one.at()))
                 .toList();
+    }
+
+    /** A test that the duration of every matching trace passes, in nanoseconds. */
+    public static LongPredicate traceDurations(Query query) {
+        return query.body() instanceof Pipeline pipeline
+                ? traceDurations(pipeline)
+                : metrics(query)
+                        .map(one -> traceDurations(one.pipeline()))
+                        .reduce(LongPredicate::or)
+                        .orElse(_ -> true);
+    }
+
+    private static LongPredicate traceDurations(Pipeline pipeline) {
+        LongPredicate all = _ -> true;
+        if (pipeline.stages().getFirst() instanceof SpansetFilter filter) {
+            for (FieldExpression condition : operands(filter.expression(), Operator.AND)) {
+                if (condition instanceof BinaryOperation test
+                        && test.operator().isOrdering()
+                        && test.left() instanceof IntrinsicField(Intrinsic field, _)
+                        && field == Intrinsic.TRACE_DURATION
+                        && test.right() instanceof Literal(Static.DurationValue(long limit), _)) {
+                    all = all.and(nanos -> test.operator().holds(Long.compare(nanos, limit)));
+                }
+            }
+        }
+        return all;
     }
 
     private static Stream<MetricsQuery> metrics(Query query) {
