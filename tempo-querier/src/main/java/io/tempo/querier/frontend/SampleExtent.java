@@ -6,6 +6,6 @@ package io.tempo.querier.frontend;
  * @param minShare from 0 to {@code maxShare}
  * @param maxShare above 0, at most 1
  * @param isOfAllBlocks whether each block gives its share, so that no short time is missed;
- *     otherwise some of the blocks that would give only a few traces give those of all
+ *     otherwise some of many small blocks stand for all
  */
 public record SampleExtent(double minShare, double maxShare, boolean isOfAllBlocks) {}

@@ -36,8 +36,10 @@ final class SampleRun {
 
     private static final int MAX_GROWTH = 64;
 
-    /** Fewer traces of a block cost as much, since whole pages are read. */
-    private static final double MIN_TRACES_OF_BLOCK = 32;
+    /**
+     * Each block costs a page of every column, so of many small ones only about so many are read.
+     */
+    private static final double BLOCKS = 24;
 
     /** Where every block is read, each gives about a page at once: that saves rounds. */
     private static final double PAGE_TRACES = 128;
@@ -48,6 +50,9 @@ final class SampleRun {
     private final QuerySession session;
     private final SearchTask task;
     private final SampleExtent extent;
+
+    /** Of all blocks that may have matches. */
+    private long bytes;
 
     /** A number from 0 to 1 for each stored block. */
     private final Map<UUID, Double> lots = new HashMap<>();
@@ -75,7 +80,8 @@ final class SampleRun {
                         .toList();
         int wanted = task.limits().traces();
         TopTraces top = new TopTraces(task.order(), wanted, () -> 0, Long.MAX_VALUE);
-        double affordable = USUAL_BYTES / scans.stream().mapToLong(PlannedJob::bytes).sum();
+        bytes = scans.stream().mapToLong(PlannedJob::bytes).sum();
+        double affordable = USUAL_BYTES / bytes;
         double share = 0;
         double next = Math.max(extent.minShare(), firstShare(scans));
         while (share < extent.maxShare()
@@ -102,10 +108,8 @@ final class SampleRun {
 
     /** The share that is enough if all traces match. */
     private double firstShare(List<PlannedJob> scans) {
-        long bytes = 0;
         double traces = 0;
         for (PlannedJob scan : scans) {
-            bytes += scan.bytes();
             traces +=
                     blockOf(scan)
                             .map(
@@ -151,11 +155,10 @@ final class SampleRun {
     }
 
     /**
-     * What a block gives to a share of all data: on average that share, and the same in every
-     * query.
+     * What a block gives to a share of all data: on average that share, and more to a larger one.
      */
     private double shareOf(BlockMeta block, double share) {
-        double least = Math.min(1, MIN_TRACES_OF_BLOCK / block.totalObjects());
-        return lots.get(block.blockId()) * least < share ? Math.max(least, share) : 0;
+        double chance = Math.clamp(BLOCKS * block.size() / Math.max(1, bytes), share, 1);
+        return lots.get(block.blockId()) < chance ? share / chance : 0;
     }
 }
