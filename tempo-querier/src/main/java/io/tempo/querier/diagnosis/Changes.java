@@ -7,10 +7,6 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toList;
 
-import com.google.common.collect.ImmutableMultiset;
-import com.google.common.collect.Multiset;
-import com.google.common.collect.Multisets;
-
 import io.tempo.core.search.DetailsHint;
 import io.tempo.core.search.Outcome;
 import io.tempo.core.search.TraceDetails;
@@ -33,13 +29,8 @@ public final class Changes {
     private static final int SAMPLE_SIZE = 1000;
     private static final int MAX_FINDINGS = 20;
 
-    /** The size of each further sample. */
-    private static final int PART_SIZE = 300;
-
-    /** A root operation with fewer traces in the sample gets its own if it fails. */
-    private static final int RARE_TRACES = 50;
-
-    private static final int MAX_RARE_ROOTS = 5;
+    /** Attributes are drawn from at most so many times the data of the uniform sample. */
+    private static final int ATTRIBUTE_DATA_FACTOR = 4;
 
     /** With fewer traces on a side, even large differences may be chance. */
     private static final int FEW_TRACES = 10;
@@ -55,13 +46,13 @@ public final class Changes {
             TraceSource source, Selection current, Selection baseline, boolean withAttributes)
             throws InterruptedException {
         Sides sides = new Sides(source, current, baseline);
-        Sides.Samples uniform = sides.draw(DetailsHint.CALLS, SAMPLE_SIZE, 1);
+        Sides.Samples uniform = sides.draw(DetailsHint.CALLS, SAMPLE_SIZE, 1, 1);
         Traffic now = new Traffic(uniform.current());
         Traffic before = new Traffic(uniform.baseline());
         boolean canNarrow = current.canBeNarrowed() && baseline.canBeNarrowed();
         if (canNarrow
                 && (uniform.current().size().sampled() || uniform.baseline().size().sampled())) {
-            addRareRequests(sides, uniform, now, before);
+            RareRequests.add(sides, uniform, now, before);
         }
         CallTree tree = new CallTree(now, before);
         List<Difference> differences =
@@ -80,48 +71,17 @@ public final class Changes {
         return new ChangeReport(
                 findings,
                 ranked.size() - shown.size(),
-                withAttributes && canNarrow ? DifferingAttributes.of(sides, findings) : List.of(),
+                withAttributes && canNarrow
+                        ? DifferingAttributes.of(
+                                sides,
+                                findings,
+                                Math.min(1, ATTRIBUTE_DATA_FACTOR * uniform.current().dataShare()))
+                        : List.of(),
                 side(current, now),
                 side(baseline, before),
                 rows.rows(),
                 tree.nodes().size() - rows.rows().size(),
                 warnings(tree, now, before));
-    }
-
-    private static void addRareRequests(
-            Sides sides, Sides.Samples uniform, Traffic now, Traffic before)
-            throws InterruptedException {
-        Sides.Samples failed =
-                sides.spans(WeightedTrace.FAILED, "").draw(DetailsHint.CALLS, PART_SIZE, 1);
-        now.addFailed(failed.current());
-        before.addFailed(failed.baseline());
-        List<Operation> roots = rareFailingRoots(now, uniform);
-        if (!roots.isEmpty()) {
-            Sides.Samples rare =
-                    sides.spans(WeightedTrace.withRoots(roots), "")
-                            .draw(DetailsHint.CALLS, PART_SIZE, 1);
-            now.replace(rare.current(), one -> roots.contains(one.root()));
-            before.replace(rare.baseline(), one -> roots.contains(one.root()));
-        }
-    }
-
-    /**
-     * The root operations that fail, and of which a uniform sample has too few to tell how often.
-     */
-    private static List<Operation> rareFailingRoots(Traffic now, Sides.Samples uniform) {
-        Multiset<Operation> failed =
-                roots(now.traces().stream().filter(one -> one.outcome() == Outcome.FAILED));
-        Multiset<Operation> current = roots(WeightedTrace.in(uniform.current()).stream());
-        Multiset<Operation> baseline = roots(WeightedTrace.in(uniform.baseline()).stream());
-        return Multisets.copyHighestCountFirst(failed).elementSet().stream()
-                .filter(root -> failed.count(root) >= RankTest.MIN_EVENTS)
-                .filter(root -> Math.min(current.count(root), baseline.count(root)) < RARE_TRACES)
-                .limit(MAX_RARE_ROOTS)
-                .toList();
-    }
-
-    private static Multiset<Operation> roots(Stream<WeightedTrace> traces) {
-        return traces.map(WeightedTrace::root).collect(ImmutableMultiset.toImmutableMultiset());
     }
 
     /** The most important operation first, and of each its most important difference. */

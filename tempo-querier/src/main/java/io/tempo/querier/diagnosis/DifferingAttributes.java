@@ -19,7 +19,8 @@ final class DifferingAttributes {
     private DifferingAttributes() {}
 
     /** The largest difference first. */
-    static List<ErrorImpact.Field> of(Sides sides, List<ChangeReport.Finding> findings)
+    static List<ErrorImpact.Field> of(
+            Sides sides, List<ChangeReport.Finding> findings, double maxDataShare)
             throws InterruptedException {
         ExamplePaths paths = new ExamplePaths();
         for (ChangeReport.Example example :
@@ -40,7 +41,8 @@ final class DifferingAttributes {
                         .draw(
                                 DetailsHint.CAUSE,
                                 FieldShares.SAMPLE_SIZE,
-                                FieldShares.SPANS_PER_TRACE);
+                                FieldShares.SPANS_PER_TRACE,
+                                maxDataShare);
         return FieldShares.compare(paths.fields(), samples.current(), samples.baseline()).stream()
                 .filter(ErrorImpact.Field::distinctive)
                 .sorted(Comparator.comparingDouble(DifferingAttributes::excess).reversed())

@@ -87,7 +87,7 @@ final class ErrorChange {
 
     /** The failures of a request that the baseline hardly has cannot be tested, but are news. */
     private static boolean isNewAndFails(CallNode node) {
-        return node.root().requests(BASELINE) < RankTest.MIN_VALUES
+        return node.root().allVisits(BASELINE).size() < RankTest.MIN_VALUES
                 && node.allVisits(BASELINE).stream().noneMatch(Visit::isOrigin)
                 && node.allVisits(CURRENT).stream().filter(Visit::isCause).count()
                         >= RankTest.MIN_EVENTS;
@@ -99,8 +99,12 @@ final class ErrorChange {
         }
         RankTest test = new RankTest();
         for (CallNode node : nodes.nodes()) {
-            // A new call has no baseline of its own: compare all requests of its root.
-            CallNode among = node.allVisits(BASELINE).isEmpty() ? node.root() : node;
+            // A new call has no baseline of its own, and a rare one may be known only by its
+            // failures: compare all requests of its root.
+            boolean isUniform =
+                    Stream.of(CURRENT, BASELINE)
+                            .allMatch(side -> node.requests(side) == node.allVisits(side).size());
+            CallNode among = isUniform && node.requests(BASELINE) > 0 ? node : node.root();
             Errors current = Errors.of(node, among, CURRENT);
             Errors baseline = Errors.of(node, among, BASELINE);
             test.addShares(

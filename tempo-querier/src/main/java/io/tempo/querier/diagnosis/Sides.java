@@ -15,12 +15,17 @@ record Sides(TraceSource source, Selection current, Selection baseline) {
         return new Sides(source, current.spans(filter, stages), baseline.spans(filter, stages));
     }
 
-    /** Draws up to so many traces of each side, with up to so many spans each. */
-    Samples draw(DetailsHint details, int size, int spans) throws InterruptedException {
+    /**
+     * Draws up to so many traces of each side, with up to so many spans each, from at most a share
+     * of the data.
+     */
+    Samples draw(DetailsHint details, int size, int spans, double maxDataShare)
+            throws InterruptedException {
         Sample now =
-                Sample.ofSomeData(source, new Sample.Request(current, details, size, spans), 1);
+                Sample.ofSomeData(
+                        source, new Sample.Request(current, details, size, spans), maxDataShare);
         Sample.Request before = new Sample.Request(baseline, details, size, spans);
-        Sample all = Sample.ofSomeData(source, before, 1);
+        Sample all = Sample.ofSomeData(source, before, maxDataShare);
         if (!current.overlaps(baseline) || all.traces().stream().allMatch(now.lacks())) {
             return new Samples(now, all.where(now.lacks()));
         }

@@ -28,18 +28,19 @@ final class Traffic {
         put(uniform, _ -> true);
     }
 
-    /** Adds a sample of the traces that {@link WeightedTrace#FAILED} selects. */
-    void addFailed(Sample failed) {
+    /** Adds some traces from a sample of those that {@link WeightedTrace#FAILED} selects. */
+    void addFailed(Sample failed, Predicate<WeightedTrace> wanted) {
         if (failed.keyLimit() >= uniform.keyLimit() && failed.dataShare() >= uniform.dataShare()) {
             // It has all such traces of the uniform sample, so none is counted twice.
-            put(failed, _ -> true);
+            put(failed, wanted);
         } else {
             replace(
                     failed,
                     one ->
-                            one.trace().details().calls().stream()
-                                    .limit(1)
-                                    .anyMatch(root -> root.getFailed() > 0));
+                            wanted.test(one)
+                                    && one.trace().details().calls().stream()
+                                            .limit(1)
+                                            .anyMatch(root -> root.getFailed() > 0));
         }
     }
 

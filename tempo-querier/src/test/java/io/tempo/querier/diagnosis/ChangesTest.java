@@ -236,4 +236,17 @@ class ChangesTest {
         assertThat(findings(source))
                 .containsExactly("web | web GET /items?… → <ip>: 20 ms → 200 ms");
     }
+
+    @Test
+    void manyRareRoutesThatFailAsAlwaysAreNoFinding() throws Exception {
+        SpanSource source = new SpanSource();
+        for (long second : List.of(BEFORE, NOW)) {
+            source.add(second, 10_000, server("web", 5));
+            for (int route = 0; route < 12; route++) {
+                Call rare = server("web", 5).named("route " + route);
+                source.add(second, 10, rare).add(second, 8, rare.failing("busy"));
+            }
+        }
+        assertThat(findings(source)).isEmpty();
+    }
 }

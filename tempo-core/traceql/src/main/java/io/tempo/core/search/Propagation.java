@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
 
 /**
@@ -25,8 +26,8 @@ import java.util.regex.Pattern;
  * <ul>
  *   <li>reports success;
  *   <li>has an exception of its own, and began other work after the child; or
- *   <li>went on to a call that succeeded, and admits no failure, or has a message of its own, or
- *       the child was only refused.
+ *   <li>went on to a call that succeeded, and admits no failure or has a message of its own; after
+ *       a refusal, any further call is enough.
  * </ul>
  */
 final class Propagation {
@@ -88,8 +89,11 @@ final class Propagation {
             return;
         }
         SpanError own = SpanError.of(tree, texts, span);
-        int lastCall = lastSuccessfulCall(span);
-        suspects.removeIf(child -> wasHandled(child, own, lastCall));
+        int lastCall = lastCall(span, child -> !failures.containsKey(child));
+        int lastAttempt = lastCall(span, _ -> true);
+        suspects.removeIf(
+                child ->
+                        wasHandled(child, own, child.error().isRefusal() ? lastAttempt : lastCall));
         if (!suspects.isEmpty() && !gaveUpOn(suspects.getFirst(), own)) {
             Failure blamed = suspects.getFirst();
             boolean isGuess =
@@ -158,9 +162,9 @@ final class Propagation {
         return sibling != NONE && tree.beganAfter(sibling, child.span());
     }
 
-    private int lastSuccessfulCall(int span) {
+    private int lastCall(int span, IntPredicate wanted) {
         return Arrays.stream(tree.children(span))
-                .filter(child -> calling.contains(child) && !failures.containsKey(child))
+                .filter(child -> calling.contains(child) && wanted.test(child))
                 .reduce(NONE, (_, later) -> later);
     }
 

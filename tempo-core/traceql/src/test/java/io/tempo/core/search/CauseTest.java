@@ -48,7 +48,9 @@ class CauseTest {
                                 .setPeer("bank:443")
                                 .setCode("503")
                                 .build());
-        assertThat(details.otherErrors()).extracting(TraceCause::getCode).containsExactly("404");
+        assertThat(details.otherErrors())
+                .extracting(TraceCause::getCode, TraceCause::getUncertain)
+                .containsExactly(tuple("404", false));
         assertThat(details.rootStatusCode()).isEqualTo(500);
     }
 
