@@ -77,6 +77,6 @@ export async function* search(request: SearchRequest, signal: AbortSignal): Asyn
 }
 
 /** Searches without intermediate results. */
-export async function tracesOf({ query, range, limit }: SearchRequest, signal?: AbortSignal): Promise<FoundTrace[]> {
+export async function tracesOf({ query, range, limit }: SearchRequest, signal: AbortSignal): Promise<FoundTrace[]> {
   return (await askJson<SearchAnswer>('api/search', { q: query, limit, ...range }, signal)).traces ?? [];
 }

@@ -1,53 +1,73 @@
-import { reportNote } from '../state/partial';
-import type { Range } from '../state/range';
-import { currentView } from '../state/url';
-import { countOf, seriesOf, valuesOf } from './metrics';
-import { tracesOf } from './search';
+// Metrics of the traffic as it was before sampling. Rollups cannot answer weighted queries, so these are used only if
+// some traces of the page's time range have a sampling threshold.
 
-const PROBED_TRACES = 30;
+import { reportNote } from '../state/partial';
+import { rangeOf } from '../state/range';
+import { currentView } from '../state/url';
+import { askJson } from './client';
+import * as stored from './metrics';
+
 const REMEMBERED_MS = 60_000;
 const HINT = 'extrapolate=true';
 
-const STORED = { countOf, seriesOf, valuesOf };
+/** Whether the traces of a view are sampled; a promise until that is known. */
+interface Probe {
+  view: string;
+  until: number;
+  signal?: AbortSignal;
+  sampled: boolean | Promise<boolean>;
+}
 
-const WEIGHTED: typeof STORED = {
-  countOf: (spans, range, signal, hints = '') => countOf(spans, range, signal, weighted(hints)),
-  seriesOf: (query, ...rest) => seriesOf(weighted(query), ...rest),
-  valuesOf: (query, ...rest) => valuesOf(weighted(query), ...rest),
-};
+let last: Probe | undefined;
 
-let last: { view: string; until: number; sampled: Promise<boolean> } | undefined;
+export const countOf: typeof stored.countOf = (spans, range, signal, hints = '') =>
+  weighted(hints, (all) => stored.countOf(spans, range, signal, all), signal);
 
-/**
- * Metrics of the traffic as it was before sampling. Rollups cannot answer weighted queries, so these are used only if
- * some traces of the range have a sampling threshold.
- */
-export async function trafficIn(range: Range): Promise<typeof STORED> {
-  const { tenant, since, start, end } = currentView();
-  const view = JSON.stringify([tenant, since, start, end]);
-  if (last?.view !== view || last.until < Date.now()) {
-    last = { view, until: Date.now() + REMEMBERED_MS, sampled: isSampled(range) };
+export const seriesOf: typeof stored.seriesOf = (query, range, signal, step) =>
+  weighted(query, (text) => stored.seriesOf(text, range, signal, step), signal);
+
+export const valuesOf: typeof stored.valuesOf = (query, range, signal) =>
+  weighted(query, (text) => stored.valuesOf(text, range, signal), signal);
+
+/** Most data has no weights, so the plain query does not wait for the probe. */
+async function weighted<T>(query: string, ask: (query: string) => Promise<T>, signal?: AbortSignal): Promise<T> {
+  const known = isSampled(signal);
+  if (known !== true) {
+    const [plain, sampled] = await Promise.all([ask(query), known]);
+    if (!sampled) {
+      return plain;
+    }
   }
-  if (!(await last.sampled)) {
-    return STORED;
-  }
+  const answer = await ask(
+    /\bwith \([^()]*\)$/.test(query) ? `${query.slice(0, -1)}, ${HINT})` : `${query} with (${HINT})`,
+  );
   reportNote(
     'These traces were sampled. Charts and tables estimate all requests by the threshold in the trace state; lists count only stored traces.',
   );
-  return WEIGHTED;
+  return answer;
 }
 
-/** Looks at the end of the range and near its start, because sampling may have changed in between. */
-async function isSampled({ start, end }: Range): Promise<boolean> {
-  const newestUpTo = (second: number) =>
-    // The queries that follow report what is wrong with the server or the range.
-    tracesOf({ query: '{ } with (details="sampling")', range: { start, end: second }, limit: PROBED_TRACES }).catch(
-      () => [],
-    );
-  const traces = await Promise.all([end, start + Math.ceil((end - start) / 4)].map(newestUpTo));
-  return traces.flat().some(({ request }) => request?.adjustedCount);
-}
-
-function weighted(query: string): string {
-  return /\bwith \([^()]*\)$/.test(query) ? `${query.slice(0, -1)}, ${HINT})` : `${query} with (${HINT})`;
+function isSampled(signal?: AbortSignal): Probe['sampled'] {
+  const { tenant, since, start, end } = currentView();
+  const view = JSON.stringify([tenant, since, start, end]);
+  // A probe that still runs ends with its signal, so only requests with that signal can share it.
+  if (last?.view === view && last.until > Date.now() && (typeof last.sampled === 'boolean' || last.signal === signal)) {
+    return last.sampled;
+  }
+  const sampled: Promise<boolean> = askJson<{ withThreshold: number }>(
+    'api/sampling',
+    { ...rangeOf(currentView()) },
+    signal,
+  ).then(
+    ({ withThreshold }) => (probe.sampled = withThreshold > 0),
+    (failure: Error) => {
+      if (!signal?.aborted) {
+        reportNote(`The figures count only stored traces, which may be sampled: ${failure.message}`);
+      }
+      return false;
+    },
+  );
+  const probe: Probe = { view, until: Date.now() + REMEMBERED_MS, signal, sampled };
+  last = probe;
+  return sampled;
 }

@@ -1,6 +1,6 @@
 import type { Release } from '../../api/releases';
 import { interpret } from '../../api/text';
-import { trafficIn } from '../../api/traffic';
+import { valuesOf } from '../../api/traffic';
 import { visible } from '../../api/values';
 import { duration, time } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
@@ -83,7 +83,6 @@ function SelectedTime({ view }: { view: View }) {
 function Selection({ view, range }: { view: View; range: Range }) {
   const filter = selectionFilter(view);
   const slowest = async () => {
-    const { valuesOf } = await trafficIn(range);
     const spans = selecting(view.q ?? '');
     const ofTraces = wantsTraces(spans);
     const field = ofTraces ? 'trace:duration' : 'duration';

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { labelOf } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
 import { useMeasurable } from '../../api/server';
-import { trafficIn } from '../../api/traffic';
+import { countOf, seriesOf, valuesOf } from '../../api/traffic';
 import { Chart } from '../../parts/Chart';
 import { amount } from '../../parts/format';
 import { OnlyTheLast, Problem } from '../../parts/Parts';
@@ -45,7 +45,6 @@ function Measures({ view, range }: { view: View; range: Range }) {
   const spans = of === 'requests' ? alsoWith(query, REQUESTS) : selecting(query);
   const { value, failure, running } = useAnswer(
     async (signal) => {
-      const { countOf, seriesOf, valuesOf } = await trafficIn(range);
       const [failing, quantiles] = [narrowed(spans, FAILED), `${spans} | quantile_over_time(duration, .5, .95, .99)`];
       // A range that the user has chosen stays as it is.
       const shown = view.start ? range : await fitted(spans, range, signal);

@@ -1,6 +1,6 @@
 import { labelLiteral, labelOf, stepOf, type Series } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
-import { trafficIn } from '../../api/traffic';
+import { seriesOf, valuesOf } from '../../api/traffic';
 import { textOf } from '../../api/values';
 import { conditionText, narrowed, type Condition } from '../../query/conditions';
 import { alsoWith } from '../../query/spanFilters';
@@ -50,7 +50,6 @@ export async function groupsOf(
   shown: Range,
   signal: AbortSignal,
 ): Promise<Group[]> {
-  const { seriesOf, valuesOf } = await trafficIn(range);
   const fields = by === 'name' ? [SERVICE, by] : [by];
   const [byFields, byStatusToo] = [fields, [...new Set([...fields, 'status'])]].map(
     (list) => `by (${list.join(', ')})`,

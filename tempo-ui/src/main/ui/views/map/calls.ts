@@ -1,7 +1,7 @@
 import { labelOf, type Series } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
 import { fieldNames } from '../../api/tags';
-import { trafficIn } from '../../api/traffic';
+import { valuesOf } from '../../api/traffic';
 import { literalOf } from '../../api/values';
 import { conditionText, ONE_PER_TRACE, queryOf, type Condition } from '../../query/conditions';
 import { inTracesOf } from '../../query/spanFilters';
@@ -100,7 +100,6 @@ export async function callsOf(
   range: Range,
   signal: AbortSignal,
 ): Promise<Graph & { complete(signal: AbortSignal): Promise<Graph> }> {
-  const { valuesOf } = await trafficIn(range);
   const ask = (where: string, measure: string, by: string[], time = range, until = signal) =>
     valuesOf(`${inTracesOf(query, where)} | ${measure} by (${by.join(', ')}) with (sample=true)`, time, until);
   const places = new Map<string, Place>();

@@ -1,5 +1,5 @@
 import { labelOf, occupied, stepOf, type Series } from '../../api/metrics';
-import { trafficIn } from '../../api/traffic';
+import { seriesOf } from '../../api/traffic';
 import { alsoWith } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
 
@@ -41,7 +41,6 @@ export async function densityOf(
   range: Range,
   signal: AbortSignal,
 ): Promise<Density | undefined> {
-  const { seriesOf } = await trafficIn(range);
   const step = stepOf(range);
   const histogram = async (spans: string) =>
     (await seriesOf(`${spans} | histogram_over_time(${measure}) with (exemplars=false, sample=true)`, range, signal))

@@ -12,13 +12,14 @@ import io.tempo.querier.diagnosis.Changes;
 import io.tempo.querier.diagnosis.ErrorGroups;
 import io.tempo.querier.diagnosis.ErrorImpact;
 import io.tempo.querier.diagnosis.ErrorReport;
+import io.tempo.querier.diagnosis.SamplingReport;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.frontend.Caller;
 
 import java.util.List;
 import java.util.Optional;
 
-/** {@code /api/errors} and {@code /api/changes}. */
+/** {@code /api/errors}, {@code /api/changes} and {@code /api/sampling}. */
 final class DiagnosisApi {
 
     private static final int DEFAULT_STEPS = 60;
@@ -41,6 +42,12 @@ final class DiagnosisApi {
 
     HttpResponse changes(ApiCall call) throws Exception {
         return response(changes(call.parameters(), call.caller()));
+    }
+
+    HttpResponse sampling(ApiCall call) throws Exception {
+        return response(
+                SamplingReport.of(
+                        source(call.caller()), selection(call.parameters(), call.caller())));
     }
 
     ErrorReport errors(Parameters parameters, Caller caller)

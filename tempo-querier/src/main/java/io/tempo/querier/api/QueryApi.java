@@ -135,6 +135,7 @@ public final class QueryApi implements AutoCloseable {
         add(server, api + "/errors", diagnosis::errors);
         add(server, api + "/errors/{group}", diagnosis::impact);
         add(server, api + "/changes", diagnosis::changes);
+        add(server, api + "/sampling", diagnosis::sampling);
         add(server, api + "/query/explain", explain::explain);
         add(server, api + "/query/interpret", text::interpret);
         add(server, api + "/query/suggest", text::suggest);

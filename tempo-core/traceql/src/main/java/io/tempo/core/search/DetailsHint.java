@@ -18,7 +18,7 @@ public enum DetailsHint {
     ERRORS(new Static.StringValue("errors")),
     /** For comparisons: the cause and the call tree. */
     CALLS(new Static.StringValue("calls")),
-    /** For the web UI: only the largest adjusted count among the spans, which reads one column. */
+    /** Only the largest adjusted count among the spans, which reads one column. */
     SAMPLING(new Static.StringValue("sampling"));
 
     private static final String NAME = "details";
