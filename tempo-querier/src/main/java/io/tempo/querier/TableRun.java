@@ -173,11 +173,13 @@ final class TableRun {
      * @throws CancellationException if the job was cancelled
      */
     void scan(Opener opener) {
-        int parts = scanOrDivide(opener, 0, true);
-        for (int i = 0; i < parts; i++) {
-            int part = i;
-            scanOrDivide(gate -> part(opener.open(gate), part, parts), 0, false);
-        }
+        scanOrDivide(opener, 0, true).forEach(part -> scanOrDivide(part, 0, false));
+    }
+
+    private static List<Opener> divided(Opener whole, int parts) {
+        return IntStream.range(0, parts)
+                .<Opener>mapToObj(part -> gate -> part(whole.open(gate), part, parts))
+                .toList();
     }
 
     private static TraceTable part(TraceTable table, int part, int parts) {
@@ -186,31 +188,33 @@ final class TableRun {
     }
 
     /**
-     * Returns the number of parts to scan instead; 0 if the table is done.
+     * Returns the parts to scan instead; none if the table is done.
      *
      * @param openBytes heap that opening the table takes
      */
-    private int scanOrDivide(Opener opener, long openBytes, boolean mayDivide) {
+    private List<Opener> scanOrDivide(Opener opener, long openBytes, boolean mayDivide) {
         if (visitor.isDone()) {
-            return 0;
+            return List.of();
         }
         try {
             job.begin(openBytes > 0 ? Purpose.SCAN : Purpose.FETCH, openBytes);
             TraceTable table = opener.open(job);
             if (table == null) {
-                return 0;
+                return List.of();
             }
             Optional<BitSet> few = candidates(table);
             if (few.isPresent() && few.get().isEmpty()) {
                 stats.add(table.traceCount(), 0, table.bytesRead());
                 count(table);
-                return 0;
+                return List.of();
             }
             table = few.isPresent() ? select(table, few.get().stream()) : table;
             long bytes = table.memoryBytes(visitor.needsAttributes());
             int parts = Math.min(scheduler.parts(bytes, visitor.dependsOnParts()), table.traceCount());
             if (mayDivide && parts > 1) {
-                return parts;
+                return divided(
+                        few.isEmpty() ? opener : gate -> select(opener.open(gate), few.get().stream()),
+                        parts);
             }
             if (!table.isRemote() || visitor.readAhead(table)) {
                 job.begin(Purpose.SCAN, openBytes + bytes);
@@ -222,7 +226,7 @@ final class TableRun {
         } finally {
             job.end();
         }
-        return 0;
+        return List.of();
     }
 
     /** As {@link LiteralSearch#candidates}, unless the table's statistics exclude it. */

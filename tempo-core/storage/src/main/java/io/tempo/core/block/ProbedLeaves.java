@@ -11,8 +11,8 @@ import io.tempo.core.parquet.PageSearch;
 import io.tempo.core.parquet.schema.PhysicalType;
 
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -60,18 +60,16 @@ final class ProbedLeaves {
                 && leaves.stream().allMatch(this::hasDictionary)) {
             return Optional.empty();
         }
-        readAhead();
-        // Small leaves first: a frequent word is often a name.
-        for (int leaf :
-                leaves.stream()
-                        .boxed()
-                        .sorted(
-                                Comparator.comparingLong(
-                                        one -> rows.file.storedBytes(rows.rowGroup, one)))
-                        .toList()) {
-            search(leaf);
-            if (areMany()) {
-                return Optional.empty();
+        // Dictionaries first: they show a frequent word before any large leaf is read.
+        for (boolean ofDictionaries : new boolean[] {true, false}) {
+            int[] some =
+                    leaves.stream().filter(leaf -> hasDictionary(leaf) == ofDictionaries).toArray();
+            readAhead(some, ofDictionaries);
+            for (int leaf : some) {
+                search(leaf);
+                if (areMany()) {
+                    return Optional.empty();
+                }
             }
         }
         return Optional.of(found);
@@ -104,11 +102,10 @@ final class ProbedLeaves {
                 && rows.file.hasDictionary(rows.rowGroup, leaf);
     }
 
-    private void readAhead() throws IOException {
+    private void readAhead(int[] some, boolean ofDictionaries) throws IOException {
         if (rows.file.isRemote()) {
             ReadAhead ahead = new ReadAhead(rows);
-            leaves.stream().filter(this::hasDictionary).forEach(ahead::addDictionary);
-            leaves.stream().filter(leaf -> !hasDictionary(leaf)).forEach(ahead::add);
+            Arrays.stream(some).forEach(ofDictionaries ? ahead::addDictionary : ahead::add);
             ahead.read();
         }
     }
