@@ -36,12 +36,7 @@ final class JoinedScan implements TraceBatches.Visitor {
         this.job = job;
         this.stats = stats;
         this.unreadable = unreadable;
-        // A search for one word costs as much as that for all.
-        this.partFilters =
-                task.partFilters().stream()
-                        .map(MatchingTraces::of)
-                        .filter(filter -> !filter.readsAllAttributes())
-                        .toList();
+        this.partFilters = PartTests.filtersOf(task);
     }
 
     @Override

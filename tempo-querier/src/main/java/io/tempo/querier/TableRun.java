@@ -43,6 +43,7 @@ final class TableRun {
     private final long began = System.nanoTime();
     private final Task.OfTables<?> task;
     private final TraceSubset subset;
+    private final PartTests partTests;
     private final Optional<LiteralSearch> literal;
     private final TableVisitor<?> visitor;
     private final RunningJob job;
@@ -58,6 +59,7 @@ final class TableRun {
             Task.OfTables<?> task, TraceSubset subset, RunningJob job, ScanScheduler scheduler) {
         this.task = task;
         this.subset = subset;
+        this.partTests = new PartTests(task, subset);
         this.literal = LiteralSearch.of(task.partFilters());
         this.visitor = task.begin(job);
         visitor.skip(subset.without());
@@ -219,6 +221,9 @@ final class TableRun {
             if (!table.isRemote() || visitor.readAhead(table)) {
                 job.begin(Purpose.SCAN, openBytes + bytes);
             }
+            if (!subset.without().isEmpty() && visitor.mayGainFrom(table)) {
+                partTests.addFilters(table);
+            }
             visitor.visit(table, stats);
             count(table);
         } catch (IOException | UncheckedIOException e) {
@@ -231,8 +236,11 @@ final class TableRun {
 
     /** As {@link LiteralSearch#candidates}, unless the table's statistics exclude it. */
     private Optional<BitSet> candidates(TraceTable table) {
-        return literal.filter(_ -> visitor.mayGainFrom(table))
-                .flatMap(search -> search.candidates(table));
+        Optional<BitSet> few =
+                literal.filter(_ -> visitor.mayGainFrom(table))
+                        .flatMap(search -> search.candidates(table));
+        few.ifPresent(passing -> partTests.addLiteral(table, passing));
+        return few;
     }
 
     private void count(TraceTable table) {
@@ -255,7 +263,7 @@ final class TableRun {
 
     private JobResult result() {
         return new JobResult(
-                visitor.answer(),
+                partTests.addTo(visitor.answer()),
                 JobWork.of(
                         stats,
                         tables,

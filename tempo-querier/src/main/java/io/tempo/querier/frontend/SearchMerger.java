@@ -23,6 +23,7 @@ final class SearchMerger implements Merger {
     private final SearchTask task;
     private final TopTraces top;
     private final SeenMoment seen;
+    private final FailingParts failing = new FailingParts();
     private final Set<TraceId> ofLiveStores = new HashSet<>();
 
     SearchMerger(SearchTask task, TopTraces top, List<Sources> sources) {
@@ -36,6 +37,7 @@ final class SearchMerger implements Merger {
         Answer.Traces found = task.answerOf(result);
         found.traces().forEach(top::add);
         seen.add(job.job().scope(), found);
+        failing.add(job.job(), found.failing());
         if (job.job().scope() instanceof Scope.Partitions) {
             found.traces().forEach(trace -> ofLiveStores.add(trace.traceId()));
         }
@@ -90,5 +92,10 @@ final class SearchMerger implements Merger {
     /** Whether a job on partitions has found a trace. */
     boolean isOfLiveStore(TraceId trace) {
         return ofLiveStores.contains(trace);
+    }
+
+    /** Jobs that join traces, without those that the scans so far have ruled out. */
+    List<PlannedJob> narrow(List<PlannedJob> joins) {
+        return joins.stream().flatMap(join -> failing.narrow(join).stream()).toList();
     }
 }

@@ -127,8 +127,8 @@ final class SearchRun {
             Map<Boolean, List<PlannedJob>> ready =
                     scans.stream().collect(Collectors.partitioningBy(split::areKnown));
             runJobs(ready.get(true).stream().flatMap(split::without).toList(), merger, streamed);
-            // Afterwards, since most split traces then rank too low to be read.
-            runJobs(joins, merger, streamed);
+            // Afterwards, since most split traces then rank too low, or are known not to match.
+            runJobs(merger.narrow(joins), merger, streamed);
             scans = ready.get(false);
             step *= GROWTH;
         } while (!split.isComplete());

@@ -32,8 +32,14 @@ public sealed interface Answer {
      *
      * @param moment when a partition of the span log was looked at; see {@link
      *     io.tempo.core.recent.RecentView#moment}. 0 for other places
+     * @param failing for each of some tests that a part of every match passes, the split traces
+     *     whose part in the job's place is known to fail it
      */
-    record Traces(List<TraceMatch> traces, long moment) implements Answer {
+    record Traces(List<TraceMatch> traces, long moment, List<TraceIds> failing) implements Answer {
+
+        public Traces(List<TraceMatch> traces, long moment) {
+            this(traces, moment, List.of());
+        }
 
         public Traces(List<TraceMatch> traces) {
             this(traces, 0);
@@ -41,7 +47,7 @@ public sealed interface Answer {
 
         @Override
         public long memoryBytes() {
-            long bytes = 0;
+            long bytes = failing.stream().mapToLong(TraceIds::memoryBytes).sum();
             for (TraceMatch trace : traces) {
                 bytes += trace.memoryBytes();
             }

@@ -93,6 +93,7 @@ final class AnswerCodec {
 
     private static TracesAnswer traces(Answer.Traces traces) {
         TracesAnswer.Builder list = TracesAnswer.newBuilder().setMoment(traces.moment());
+        traces.failing().forEach(ids -> list.addFailing(SplitCodec.bytes(ids)));
         for (TraceMatch match : traces.traces()) {
             // The first span set need not travel twice, as it does to clients.
             list.addMatches(
@@ -198,7 +199,10 @@ final class AnswerCodec {
                             TraceMatch.fromProto(match.getTrace())
                                     .withDuration(match.getDurationNanos()));
                 }
-                yield new Answer.Traces(matches, done.getTraces().getMoment());
+                yield new Answer.Traces(
+                        matches,
+                        done.getTraces().getMoment(),
+                        done.getTraces().getFailingList().stream().map(SplitCodec::ids).toList());
             }
             case NAMES -> {
                 Map<AttributeScope, List<String>> names = new EnumMap<>(AttributeScope.class);

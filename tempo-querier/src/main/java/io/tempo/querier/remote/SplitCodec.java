@@ -129,11 +129,11 @@ final class SplitCodec {
         return Window.newBuilder().setStartNanos(times.min()).setEndNanos(times.max()).build();
     }
 
-    private static ByteString bytes(TraceIds ids) {
+    static ByteString bytes(TraceIds ids) {
         return ByteString.copyFrom(ids.toBytes());
     }
 
-    private static TraceIds ids(ByteString bytes) {
+    static TraceIds ids(ByteString bytes) {
         return TraceIds.fromBytes(bytes.asReadOnlyByteBuffer());
     }
 }

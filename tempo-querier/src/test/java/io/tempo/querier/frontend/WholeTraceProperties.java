@@ -21,6 +21,7 @@ import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.testing.Ownerships;
 import io.tempo.core.testing.TestBlocks;
+import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
@@ -31,6 +32,7 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.Task;
@@ -51,6 +53,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -106,6 +109,39 @@ final class WholeTraceProperties {
             }
         }
         Statistics.coverage(empty -> empty.check(false).percentage(p -> p > 40));
+    }
+
+    @Example
+    void splitTracesShareAJobAndThoseThatCannotMatchAreNotReadAgain() throws Exception {
+        IndexKit kit = new IndexKit();
+        for (int span = 1; span <= 2; span++) {
+            TestSpans half = new TestSpans();
+            for (int trace = 1; trace <= 1000; trace++) {
+                half.begin(trace, span, span - 1).time(START, 1).attribute("n", (long) trace).end();
+            }
+            kit.write(half.columns());
+        }
+        List<Integer> joined = new CopyOnWriteArrayList<>();
+        kit.wire =
+                querier ->
+                        (job, control) -> {
+                            if (job.task() instanceof SearchTask
+                                    && job.scope() instanceof Scope.Shares all) {
+                                joined.add(all.shares().getFirst().traces().size());
+                            }
+                            return Wire.to(querier).run(job, control);
+                        };
+        try (IndexKit.Server server = kit.server()) {
+            assertThat(
+                            server.frontend
+                                    .search(
+                                            FrontendKit.query(),
+                                            task("{ } > { span.n <= 300 }", ALL_TIME, 1000),
+                                            unwanted())
+                                    .traces())
+                    .hasSize(300);
+            assertThat(joined).containsExactly(300);
+        }
     }
 
     @Example
