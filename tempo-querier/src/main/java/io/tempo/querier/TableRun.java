@@ -100,7 +100,8 @@ final class TableRun {
         }
         switch (part) {
             case LivePart live ->
-                    scanOrDivide(_ -> sampled(live.table()), LIVE_SPAN_BYTES * live.spanCount(), false);
+                    scanOrDivide(
+                            _ -> sampled(live.table()), LIVE_SPAN_BYTES * live.spanCount(), false);
             case BlockPart block ->
                     visit(new Scope.LocalBlock(block, 0, block.rowGroupCount()));
         }
@@ -146,9 +147,9 @@ final class TableRun {
     /** Looks at some of a live-store's parts, and at the traces that are split among all. */
     void visitWhole(List<RecentPart> wanted, List<RecentPart> all) {
         List<Place> places = all.stream().map(Place::of).toList();
-        TraceIds split =
-                TraceIds.union(new PartsRun(job, unreadable).split(places, all.size(), Long.MAX_VALUE))
-                        .filter(id -> !subset.without().contains(id));
+        List<TraceIds> byPart =
+                new PartsRun(job, unreadable).split(places, all.size(), Long.MAX_VALUE);
+        TraceIds split = TraceIds.union(byPart).filter(id -> !subset.without().contains(id));
         visitor.skip(subset.without().union(split));
         wanted.forEach(this::visit);
         visitor.skip(TraceIds.NONE);
@@ -214,9 +215,8 @@ final class TableRun {
             long bytes = table.memoryBytes(visitor.needsAttributes());
             int parts = Math.min(scheduler.parts(bytes, visitor.dependsOnParts()), table.traceCount());
             if (mayDivide && parts > 1) {
-                return divided(
-                        few.isEmpty() ? opener : gate -> select(opener.open(gate), few.get().stream()),
-                        parts);
+                Opener narrowed = gate -> select(opener.open(gate), few.orElseThrow().stream());
+                return divided(few.isEmpty() ? opener : narrowed, parts);
             }
             if (!table.isRemote() || visitor.readAhead(table)) {
                 job.begin(Purpose.SCAN, openBytes + bytes);

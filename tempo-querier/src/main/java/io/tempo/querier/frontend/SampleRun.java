@@ -8,13 +8,13 @@ import io.tempo.querier.job.SampleRange;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /**
  * Runs a search in {@link TraceOrder#RANDOM} order on only as much data as it needs: on a {@link
@@ -88,11 +88,11 @@ final class SampleRun {
                 && top.size() < (share < affordable ? wanted : Math.ceilDiv(wanted, LEAST_PART))) {
             SampleRange range =
                     new SampleRange(share, Math.min(extent.maxShare(), next > 0.5 ? 1 : next));
+            List<PlannedJob> jobs =
+                    new ArrayList<>(split.joins(place -> rangeOf(place.stored(), range)));
+            scans.forEach(scan -> within(scan, range).ifPresent(jobs::add));
             session.run(
-                    Stream.concat(
-                                    split.joins(range).stream(),
-                                    scans.stream().flatMap(job -> within(job, range).stream()))
-                            .toList(),
+                    jobs,
                     new SearchMerger(task, top, session.sources()),
                     session.config().search().concurrentJobs(),
                     _ -> {});
@@ -110,14 +110,7 @@ final class SampleRun {
     private double firstShare(List<PlannedJob> scans) {
         double traces = 0;
         for (PlannedJob scan : scans) {
-            traces +=
-                    blockOf(scan)
-                            .map(
-                                    block ->
-                                            (double) block.totalObjects()
-                                                    * scan.bytes()
-                                                    / Math.max(1, block.size()))
-                            .orElse(0.0);
+            traces += scan.bytes() * blockOf(scan).map(SampleRun::tracesPerByte).orElse(0.0);
         }
         long places =
                 extent.isOfAllBlocks()
@@ -126,6 +119,10 @@ final class SampleRun {
         return bytes <= SMALL_BYTES
                 ? 1
                 : Math.max(MARGIN * task.limits().traces(), PAGE_TRACES * places) / traces;
+    }
+
+    private static double tracesPerByte(BlockMeta block) {
+        return (double) block.totalObjects() / Math.max(1, block.size());
     }
 
     private static Optional<BlockMeta> blockOf(PlannedJob job) {
@@ -137,21 +134,19 @@ final class SampleRun {
     }
 
     private Optional<PlannedJob> within(PlannedJob job, SampleRange range) {
-        SampleRange own =
-                blockOf(job)
-                        .filter(
-                                block ->
-                                        !extent.isOfAllBlocks()
-                                                && lots.containsKey(block.blockId()))
-                        .map(
-                                block ->
-                                        new SampleRange(
-                                                shareOf(block, range.from()),
-                                                shareOf(block, range.to())))
-                        .orElse(range);
+        SampleRange own = rangeOf(blockOf(job), range);
         return own.from() == own.to()
                 ? Optional.empty()
                 : Optional.of(job.with(job.job().subset().within(own)));
+    }
+
+    /** The range of a block, or of another place, that stands for a range of all data. */
+    private SampleRange rangeOf(Optional<BlockMeta> block, SampleRange range) {
+        if (extent.isOfAllBlocks() || block.isEmpty() || !lots.containsKey(block.get().blockId())) {
+            return range;
+        }
+        return new SampleRange(
+                shareOf(block.get(), range.from()), shareOf(block.get(), range.to()));
     }
 
     /**

@@ -14,12 +14,15 @@ import io.tempo.querier.job.TraceSubset;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -127,11 +130,23 @@ final class SplitTraces {
         return found.containsKey(place) ? found.get(place).traces() : TraceIds.NONE;
     }
 
-    /** The jobs that judge a sample of the traces found so far. */
-    List<PlannedJob> joins(SampleRange sample) {
-        TraceIds drawn =
-                sample.among(
-                        TraceIds.union(found.values().stream().map(PlaceShare::traces).toList()));
+    /**
+     * The jobs that judge a sample of the traces found so far; each is drawn as in its oldest
+     * place.
+     */
+    List<PlannedJob> joins(Function<PlaceShare, SampleRange> sample) {
+        TraceIds all = TraceIds.union(found.values().stream().map(PlaceShare::traces).toList());
+        BitSet taken = new BitSet();
+        List<TraceIds> byPlace = new ArrayList<>();
+        for (PlaceShare share :
+                found.values().stream()
+                        .sorted(Comparator.comparingLong(one -> one.times().max()))
+                        .toList()) {
+            TraceIds own = share.traces().filter(id -> !taken.get(all.indexOf(id)));
+            own.stream().mapToInt(all::indexOf).forEach(taken::set);
+            byPlace.add(sample.apply(share).among(own));
+        }
+        TraceIds drawn = TraceIds.union(byPlace);
         return JoinPlanner.plan(
                 task,
                 found.values().stream()
