@@ -54,7 +54,7 @@ final class BackendParts {
         BackendScheduler scheduler =
                 new BackendScheduler(
                         SchedulerContext.of(
-                                shell.config(),
+                                shell.loaded(),
                                 shell.tenants()::compactionPolicy,
                                 store,
                                 shell.indexes(store),

@@ -132,6 +132,10 @@ final class Shell implements AutoCloseable {
         return loaded.config();
     }
 
+    LoadedConfig loaded() {
+        return loaded;
+    }
+
     Clock clock() {
         return clock;
     }

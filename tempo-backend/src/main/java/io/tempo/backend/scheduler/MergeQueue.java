@@ -32,8 +32,8 @@ import java.util.stream.Collectors;
  * blocks have changed.
  *
  * <p>Blocks of received data join the plan only every few minutes. A process that makes a block
- * every half minute would otherwise merge them in pairs, and write each span twice as often. Not
- * thread-safe.
+ * every half minute would otherwise merge them in pairs, and write each span twice as often. With
+ * tiered limits they also join as soon as they fill a merge. Not thread-safe.
  */
 final class MergeQueue {
 
@@ -52,6 +52,7 @@ final class MergeQueue {
 
     private long takenInAt;
     private long plannedAt;
+    private long countedAt;
     private boolean begun;
     private boolean hasManyBlocks;
     private volatile boolean changed;
@@ -132,12 +133,34 @@ final class MergeQueue {
             takeIn();
             return true;
         }
-        return changed && time.hasPassed(context.settings().minCycleInterval(), plannedAt);
+        Duration cycle = context.settings().minCycleInterval();
+        if (context.settings().limits().tiered() && time.hasPassed(cycle, countedAt)) {
+            countedAt = time.nanos();
+            context.blocks().tenants().forEach(this::takeInFullMerges);
+        }
+        return changed && time.hasPassed(cycle, plannedAt);
+    }
+
+    private void takeInFullMerges(TenantId tenant) {
+        List<UUID> received =
+                context.blocks().blocks(tenant).live().stream()
+                        .filter(
+                                block ->
+                                        block.compactionLevel() == 0
+                                                && !takenIn.contains(block.blockId()))
+                        .sorted(Comparator.comparing(BlockMeta::endTime))
+                        .map(BlockMeta::blockId)
+                        .toList();
+        int rest = received.size() % context.settings().limits().maxInputs();
+        if (takenIn.addAll(received.subList(0, received.size() - rest))) {
+            changed = true;
+        }
     }
 
     private void takeIn() {
         begun = true;
         takenInAt = context.time().nanos();
+        countedAt = takenInAt;
         takenIn.clear();
         Set<UUID> all = new HashSet<>();
         for (TenantId tenant : context.blocks().tenants()) {

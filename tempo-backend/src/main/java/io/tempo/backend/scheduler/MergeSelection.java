@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  *
  * <p>Unlike in Tempo, inputs may differ in their dedicated columns: a merged block has those that
  * are configured now. And {@linkplain #selectLeftovers what is left} of a window is merged when it
- * closes, not a day later.
+ * closes, not a day later. Limits may also be {@linkplain MergeLimits#asTiered tiered}.
  */
 final class MergeSelection {
 
@@ -48,6 +48,13 @@ final class MergeSelection {
                     .thenComparingLong(c -> c.meta.totalObjects())
                     .thenComparing(c -> c.meta.version())
                     .thenComparing(c -> c.meta.blockId());
+
+    /** Neighbours in time share the most traces, and give a block that few queries overlap. */
+    private static final Comparator<Candidate> BY_TIME =
+            Comparator.comparing(Candidate::group)
+                    .thenComparing(c -> c.meta.version())
+                    .thenComparing(c -> c.group.isActive() ? c.meta.endTime() : Instant.MIN)
+                    .thenComparing(ORDER);
 
     private MergeSelection() {}
 
@@ -101,7 +108,14 @@ final class MergeSelection {
      */
     static List<List<BlockMeta>> select(
             Collection<BlockMeta> blocks, MergeLimits limits, Instant divide, Instant now) {
-        return merges(candidates(blocks, limits, divide, now), limits, _ -> limits.minInputs());
+        List<Candidate> candidates = candidates(blocks, limits, divide, now);
+        return limits.tiered()
+                ? merges(
+                        candidates,
+                        BY_TIME,
+                        limits,
+                        group -> group.level > 0 ? limits.maxInputs() : limits.minInputs())
+                : merges(candidates, ORDER, limits, _ -> limits.minInputs());
     }
 
     /**
@@ -124,7 +138,8 @@ final class MergeSelection {
             }
         }
         int open = Math.clamp(OPEN_WINDOW_INPUTS, limits.minInputs(), limits.maxInputs());
-        return merges(candidates, limits, group -> group.age == 0 ? open : limits.minInputs());
+        return merges(
+                candidates, ORDER, limits, group -> group.age == 0 ? open : limits.minInputs());
     }
 
     /**
@@ -158,7 +173,10 @@ final class MergeSelection {
             }
         }
         return groups.values().stream()
-                .flatMap(group -> merges(group, limits, _ -> limits.minInputs()).stream().limit(1))
+                .flatMap(
+                        group ->
+                                merges(group, ORDER, limits, _ -> limits.minInputs()).stream()
+                                        .limit(1))
                 .map(
                         inputs ->
                                 window(inputs.getFirst().endTime(), length) < closing
@@ -182,8 +200,11 @@ final class MergeSelection {
     }
 
     private static List<List<BlockMeta>> merges(
-            List<Candidate> candidates, MergeLimits limits, ToIntFunction<Group> minInputs) {
-        candidates.sort(ORDER);
+            List<Candidate> candidates,
+            Comparator<Candidate> order,
+            MergeLimits limits,
+            ToIntFunction<Group> minInputs) {
+        candidates.sort(order);
         List<List<BlockMeta>> merges = new ArrayList<>();
         int from = 0;
         while (from < candidates.size()) {
@@ -215,6 +236,7 @@ final class MergeSelection {
         BlockVersion version = meta.version();
         return version != null
                 && version.isWritable()
+                && !(limits.tiered() && MergeLimits.isLarge(meta))
                 && (limits.maxLevel() <= 0 || meta.compactionLevel() < limits.maxLevel());
     }
 

@@ -36,16 +36,8 @@ public final class BackendWorker implements AutoCloseable {
     /** The share of the processors from which a merge yields to other work. */
     private static final double BUSY = 0.6;
 
-    /**
-     * The longest wait of a merge for each megabyte of input. A megabyte takes about 30 ms of CPU,
-     * so merges use little of a busy machine, and small blocks still do not pile up.
-     */
-    private static final int SECONDS_PER_MEGABYTE = 1;
-
-    private static final int MAX_SECONDS = 15 * 60;
-
-    /** A waiting index job keeps merges and redactions from this worker. */
-    private static final int MAX_INDEX_SECONDS = 10;
+    /** A job lets a burst pass. With longer waits, blocks would pile up under steady ingest. */
+    private static final int MAX_WAIT_SECONDS = 5;
 
     /** One in this many requests for a job asks for an index job first. */
     private static final int INDEX_TURN = 4;
@@ -223,10 +215,7 @@ public final class BackendWorker implements AutoCloseable {
     /** Waits while the machine is busy; false if the worker is stopped meanwhile. */
     private boolean letOthersGoFirst(BlockJob job) {
         long megabytes = job.inputs().stream().mapToLong(BlockMeta::size).sum() >> 20;
-        long most = Math.min(MAX_SECONDS, 1 + megabytes * SECONDS_PER_MEGABYTE);
-        if (job.kind() == JobKind.INDEX) {
-            most = Math.min(most, MAX_INDEX_SECONDS);
-        }
+        long most = Math.min(MAX_WAIT_SECONDS, 1 + megabytes);
         for (int waited = 0; others.getAsDouble() > BUSY && waited < most; waited++) {
             if (pause(Duration.ofSeconds(1))) {
                 return false;

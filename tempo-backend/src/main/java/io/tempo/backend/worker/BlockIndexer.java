@@ -8,6 +8,8 @@ import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.index.search.Omissions;
+import io.tempo.core.tasks.Warnings;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +32,8 @@ public final class BlockIndexer {
     private final Counter blockIndexes;
     private final Counter dayFiles;
     private final Counter errors;
+    private final Counter omittedFields;
+    private final Warnings warnings = new Warnings(BlockIndexer.class);
 
     /**
      * Creates an indexer.
@@ -43,6 +47,7 @@ public final class BlockIndexer {
         this.blockIndexes = registry.counter(written, "type", "block");
         this.dayFiles = registry.counter(written, "type", "day");
         this.errors = registry.counter("tempo_backend_worker_index_errors_total");
+        this.omittedFields = registry.counter("tempo_backend_worker_index_omitted_fields_total");
     }
 
     /** What a job takes: its own memory, and as much again for the columns of a row group. */
@@ -67,6 +72,9 @@ public final class BlockIndexer {
                 IndexEntry file = write(job, blocks, cancelled);
                 made.add(file);
                 (file.isDayFile() ? dayFiles : blockIndexes).increment();
+                if (!file.isDayFile()) {
+                    reportOmissions(file);
+                }
                 if (file.blocks().size() < blocks.size()) {
                     problem = "their indexes are missing, damaged, or too large for one day file";
                 }
@@ -82,6 +90,20 @@ public final class BlockIndexer {
             }
         }
         return new BlockJobResult.Indexed(made, problem);
+    }
+
+    private void reportOmissions(IndexEntry index) throws IOException {
+        List<String> fields = Omissions.fields(store.open(index));
+        omittedFields.increment(fields.size());
+        if (!fields.isEmpty()) {
+            warnings.warn(
+                    index.tenant(),
+                    "The index {} would be too large with the values of {} fields, so searches for"
+                            + " these scan the block: {}",
+                    index.key(),
+                    fields.size(),
+                    fields.stream().limit(10).toList());
+        }
     }
 
     private IndexEntry write(BlockJob job, List<BlockMeta> blocks, BooleanSupplier cancelled)

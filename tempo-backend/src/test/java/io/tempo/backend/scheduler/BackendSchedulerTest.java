@@ -26,6 +26,26 @@ class BackendSchedulerTest {
     private final Simulation.Server process = world.new Server("a");
 
     @Test
+    void receivedBlocksThatFillATieredMergeDoNotWaitForThePoll() throws IOException {
+        Simulation busy = new Simulation();
+        busy.tiered = true;
+        Simulation.Server process = busy.new Server("b");
+        process.turn();
+        process.workAll();
+        for (int i = 0; i < 19; i++) {
+            busy.block(busy.clock.instant(), 10L * i + 1);
+        }
+        busy.pass(Duration.ofMinutes(1));
+        process.poller.poll();
+        process.turn();
+        process.workAll();
+
+        assertThat(busy.live())
+                .extracting(BlockMeta::totalObjects)
+                .containsExactlyInAnyOrder(16L, 1L, 1L, 1L);
+    }
+
+    @Test
     void smallBlocksBecomeOne() throws IOException {
         world.block(1, 2);
         world.block(3, 11);

@@ -6,9 +6,12 @@ import io.tempo.backend.scheduler.state.MergeLimits;
 import io.tempo.core.block.BlockMeta;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -18,6 +21,49 @@ class MergeSelectionTest {
     private static final Instant NOW = Instant.parse("2026-01-02T12:30:00Z");
     private static final MergeLimits LIMITS =
             new MergeLimits(Duration.ofHours(1), 1000, 1000, 2, 4, 0);
+
+    /**
+     * An hour of received blocks of 6.5 MB, from a quiet tenant's rate to 25 MB of spans a second.
+     */
+    @ParameterizedTest
+    @ValueSource(ints = {2, 10, 16})
+    void tieredMergesWriteEachSpanAtMostThreeTimes(int blocksAtATime) {
+        MergeLimits limits =
+                new MergeLimits(Duration.ofHours(1), 6_000_000, 100L << 30, 2, 4, 0).asTiered();
+        int rounds = blocksAtATime == limits.maxInputs() ? 94 : 12;
+        List<BlockMeta> live = new ArrayList<>();
+        int number = 0;
+        for (int round = 0; round <= rounds; round++) {
+            List<List<BlockMeta>> merges =
+                    MergeSelection.selectLeftovers(
+                            live, List.of(), limits, Instant.MIN, NOW.plusSeconds(2200));
+            if (round < rounds) {
+                for (int i = 0; i < blocksAtATime; i++) {
+                    live.add(block(number++, NOW.plusSeconds(round), 0, 2_000, 6_500_000));
+                }
+                merges = MergeSelection.select(live, limits, Instant.MIN, NOW);
+            }
+            for (List<BlockMeta> inputs : merges) {
+                live.removeAll(inputs);
+                live.add(
+                        block(
+                                number++,
+                                inputs.getLast().endTime(),
+                                1
+                                        + inputs.stream()
+                                                .mapToInt(BlockMeta::compactionLevel)
+                                                .max()
+                                                .orElseThrow(),
+                                inputs.stream().mapToLong(BlockMeta::totalObjects).sum(),
+                                inputs.stream().mapToLong(BlockMeta::size).sum()));
+            }
+            assertThat(live).hasSizeLessThan(25);
+        }
+
+        assertThat(live)
+                .allMatch(block -> block.compactionLevel() == 2)
+                .hasSize(Math.ceilDiv(rounds, 16));
+    }
 
     @Test
     void smallBlocksOfAWindowAreMergedFirst() {

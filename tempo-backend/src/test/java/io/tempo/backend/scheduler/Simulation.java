@@ -64,6 +64,10 @@ final class Simulation {
     final FaultyObjectStore objects = new FaultyObjectStore(new MemoryObjectStore(clock));
     final Map<TenantId, CompactionPolicy> policies = new HashMap<>();
     final Config config;
+
+    /** For servers that are started from now on. */
+    boolean tiered;
+
     RecentSpans recent = RecentSpans.NONE;
     Disk.Room room = new Disk.Room(1L << 40, 1L << 40);
     Disk disk = () -> room;
@@ -134,7 +138,7 @@ final class Simulation {
             this.scheduler =
                     new BackendScheduler(
                             new SchedulerContext(
-                                    SchedulerSettings.of(config, manyBlocks),
+                                    SchedulerSettings.of(config, manyBlocks, tiered),
                                     tenant -> policies.getOrDefault(tenant, KEEP),
                                     store,
                                     indexes,

@@ -2,6 +2,7 @@ package io.tempo.backend.scheduler.index;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.JobKind;
+import io.tempo.backend.scheduler.state.MergeLimits;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexEntry;
@@ -28,8 +29,9 @@ import java.util.stream.Collectors;
  * Chooses the next index job of one tenant, the newest data first. Not thread-safe.
  *
  * <p>A span is merged several times in its first hour, so a block is indexed only when its window
- * has closed or the tenant has gone quiet. While a day's blocks still change, they get day files in
- * instalments. One file replaces these when the day closes, and again once its blocks are final.
+ * has closed, the tenant has gone quiet, or it is too large to be merged again soon. While a day's
+ * blocks still change, they get partial day files. One file replaces these when the day closes, and
+ * again once its blocks are final.
  */
 final class IndexPlanner {
 
@@ -45,7 +47,7 @@ final class IndexPlanner {
     /** The message with a job has the meta of each block. */
     private static final int DAY_FILE_BLOCKS = 500;
 
-    private static final int FIRST_INSTALMENT = 4;
+    private static final int FIRST_PARTIAL_BLOCKS = 4;
 
     private final TenantId tenant;
     private final Compaction compaction;
@@ -117,6 +119,8 @@ final class IndexPlanner {
         /** Windows with blocks that are about to change. One merge there may lead to the next. */
         private Set<Long> changing;
 
+        private Set<UUID> changingBlocks;
+
         Choice(State state) {
             this.state = state;
             this.catalog = state.catalog;
@@ -136,15 +140,17 @@ final class IndexPlanner {
 
         private boolean isFree(BlockMeta block) {
             if (changing == null) {
-                Set<UUID> blocks = compaction.changing(tenant);
+                changingBlocks = compaction.changing(tenant);
                 changing =
                         state.blocks.live().stream()
-                                .filter(live -> blocks.contains(live.blockId()))
+                                .filter(live -> changingBlocks.contains(live.blockId()))
                                 .map(live -> windowOf(live.endTime()))
                                 .collect(Collectors.toSet());
             }
             return !state.running.contains(block.blockId())
-                    && !changing.contains(windowOf(block.endTime()));
+                    && !(MergeLimits.isLarge(block)
+                            ? changingBlocks.contains(block.blockId())
+                            : changing.contains(windowOf(block.endTime())));
         }
 
         private boolean isIndexed(BlockMeta block) {
@@ -157,6 +163,7 @@ final class IndexPlanner {
 
         private boolean isSettled(BlockMeta block) {
             return isQuiet
+                    || MergeLimits.isLarge(block)
                     || window.toSeconds() == 0
                     || windowOf(block.endTime()) < windowOf(state.now.minus(Compaction.LATE));
         }
@@ -178,8 +185,10 @@ final class IndexPlanner {
         }
 
         Optional<BlockJob> dayJob(LocalDate day, List<BlockMeta> ofDay) {
+            // A day file would copy the index of a large block to save one read.
             List<BlockMeta> members =
                     ofDay.stream()
+                            .filter(b -> !MergeLimits.isLarge(b))
                             .filter(b -> isIndexed(b) && !b.endTime().isBefore(expiringBefore))
                             .toList();
             List<BlockMeta> uncovered = members.stream().filter(b -> !isInDayFile(b)).toList();
@@ -203,10 +212,10 @@ final class IndexPlanner {
                     return job(members, operation);
                 }
             }
-            List<BlockMeta> instalment = uncovered.stream().filter(this::isFree).toList();
+            List<BlockMeta> partial = uncovered.stream().filter(this::isFree).toList();
             // Growing, so that a busy day has few files.
-            return instalment.size() >= FIRST_INSTALMENT + 2 * files
-                    ? job(instalment, operation)
+            return partial.size() >= FIRST_PARTIAL_BLOCKS + 2 * files
+                    ? job(partial, operation)
                     : Optional.empty();
         }
 

@@ -1,5 +1,7 @@
 package io.tempo.backend.scheduler.state;
 
+import io.tempo.core.block.BlockMeta;
+
 import java.time.Duration;
 
 /**
@@ -13,6 +15,7 @@ import java.time.Duration;
  * @param minInputs at least 2
  * @param maxInputs at least {@code minInputs}
  * @param maxLevel blocks of this compaction level and above are merged no more; 0 for no limit
+ * @param tiered whether merges aim to write each span at most three times: see {@link #asTiered}
  */
 public record MergeLimits(
         Duration window,
@@ -20,7 +23,22 @@ public record MergeLimits(
         long maxBytes,
         int minInputs,
         int maxInputs,
-        int maxLevel) {
+        int maxLevel,
+        boolean tiered) {
+
+    private static final int TIERED_INPUTS = 16;
+    private static final long LARGE_BYTES = 1L << 30;
+
+    /** Limits as Tempo applies them. */
+    public MergeLimits(
+            Duration window,
+            long maxTraces,
+            long maxBytes,
+            int minInputs,
+            int maxInputs,
+            int maxLevel) {
+        this(window, maxTraces, maxBytes, minInputs, maxInputs, maxLevel, false);
+    }
 
     public MergeLimits {
         if (window.toSeconds() < 1) {
@@ -34,6 +52,26 @@ public record MergeLimits(
 
     /** The same for another window. */
     public MergeLimits withWindow(Duration other) {
-        return new MergeLimits(other, maxTraces, maxBytes, minInputs, maxInputs, maxLevel);
+        return new MergeLimits(other, maxTraces, maxBytes, minInputs, maxInputs, maxLevel, tiered);
+    }
+
+    /**
+     * The same with 16 inputs a merge. Until their window closes, merged blocks wait for so many,
+     * and {@linkplain #isLarge large} blocks are not merged again.
+     */
+    public MergeLimits asTiered() {
+        return new MergeLimits(
+                window,
+                maxTraces,
+                maxBytes,
+                minInputs,
+                Math.max(maxInputs, TIERED_INPUTS),
+                maxLevel,
+                true);
+    }
+
+    /** Whether a block is so large that opening it is a negligible part of any query. */
+    public static boolean isLarge(BlockMeta block) {
+        return block.size() >= LARGE_BYTES;
     }
 }

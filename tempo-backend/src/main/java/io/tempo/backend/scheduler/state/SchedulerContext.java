@@ -5,6 +5,7 @@ import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.StorageConfig;
+import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.schema.HostName;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
@@ -41,7 +42,7 @@ public record SchedulerContext(
      * @param recent spans that are not in stored blocks yet
      */
     public static SchedulerContext of(
-            Config config,
+            LoadedConfig loaded,
             Function<TenantId, CompactionPolicy> policy,
             BlockStore store,
             IndexStore indexes,
@@ -49,9 +50,10 @@ public record SchedulerContext(
             RecentSpans recent,
             Clock clock,
             MeterRegistry registry) {
+        Config config = loaded.config();
         StorageConfig.Trace storage = config.storage().trace();
         return new SchedulerContext(
-                SchedulerSettings.of(config),
+                SchedulerSettings.of(loaded),
                 policy,
                 store,
                 indexes,

@@ -6,6 +6,7 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.LiveStoreConfig;
 import io.tempo.core.config.RetentionConfig;
 import io.tempo.core.config.Target;
+import io.tempo.core.config.loader.LoadedConfig;
 
 import java.time.Duration;
 
@@ -60,25 +61,28 @@ public record SchedulerSettings(
     /** Far below the limit of the block list, which replaced blocks count towards as well. */
     public static final int MANY_BLOCKS = 20_000;
 
-    /** As configured. */
-    public static SchedulerSettings of(Config config) {
-        return of(config, MANY_BLOCKS);
+    /** Merges are tiered unless the configuration says how many blocks one may have. */
+    public static SchedulerSettings of(LoadedConfig loaded) {
+        String key = "backend_scheduler.provider.compaction.max_input_blocks";
+        return of(loaded.config(), MANY_BLOCKS, !loaded.positions().containsKey(key));
     }
 
-    public static SchedulerSettings of(Config config, int manyBlocks) {
+    public static SchedulerSettings of(Config config, int manyBlocks, boolean tiered) {
         BackendSchedulerConfig scheduler = config.backendScheduler();
         BackendSchedulerConfig.Compaction provider = scheduler.provider().compaction();
         RetentionConfig worker = config.backendWorker().compaction();
         LiveStoreConfig live = config.liveStore();
         Duration poll = config.storage().trace().blocklistPoll();
-        return new SchedulerSettings(
+        MergeLimits limits =
                 new MergeLimits(
                         provider.compaction().compactionWindow(),
                         provider.compaction().maxCompactionObjects(),
                         provider.compaction().maxBlockBytes(),
                         provider.minInputBlocks(),
                         provider.maxInputBlocks(),
-                        provider.maxCompactionLevel()),
+                        provider.maxCompactionLevel());
+        return new SchedulerSettings(
+                tiered ? limits.asTiered() : limits,
                 manyBlocks,
                 provider.maxJobsPerTenant(),
                 provider.minCycleInterval(),

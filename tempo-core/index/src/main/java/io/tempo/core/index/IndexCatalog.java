@@ -63,9 +63,9 @@ public final class IndexCatalog implements Weighed {
         return entries.stream().filter(IndexEntry::isDayFile).toList();
     }
 
-    /** Whether a block has an index in its own folder. */
+    /** Whether a block has an index in its own folder that need not be made again. */
     public boolean hasBlockIndex(UUID block) {
-        return blockIndexes.containsKey(block);
+        return blockIndexes.containsKey(block) && !blockIndexes.get(block).isCut();
     }
 
     /** The file to ask about a block: a day file if one has it, else its own index. */

@@ -1,5 +1,7 @@
 package io.tempo.core.index;
 
+import com.google.common.io.Closer;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.TraceTable;
@@ -43,7 +45,9 @@ final class IndexParts {
         // Two parts have large builders.
         List<IndexPart.Builder> builders =
                 ALL.stream().map(part -> part.builder(block, memoryBytes / 2)).toList();
-        try {
+        IndexWriter writer = new IndexWriter(out, cancelled);
+        try (Closer closer = Closer.create()) {
+            builders.forEach(closer::register);
             for (int rowGroup = 0; rowGroup < rowGroups; rowGroup++) {
                 TraceTable table = block.table(rowGroup);
                 for (IndexPart.Builder builder : builders) {
@@ -53,12 +57,11 @@ final class IndexParts {
                     builder.add(rowGroup, table);
                 }
             }
+            for (IndexPart.Builder builder : builders) {
+                builder.write(writer);
+            }
         } catch (UncheckedIOException e) {
             throw e.getCause();
-        }
-        IndexWriter writer = new IndexWriter(out, cancelled);
-        for (IndexPart.Builder builder : builders) {
-            builder.write(writer);
         }
         return writer.finish(
                 List.of(

@@ -9,6 +9,7 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexVersionException;
 import io.tempo.core.index.file.Weighed;
+import io.tempo.core.index.search.Omissions;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.Concurrently;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -60,6 +62,9 @@ public final class IndexStore {
     private static final String DAY_SUFFIX = ".idx";
     private static final Duration CATALOG_LIFETIME = Duration.ofSeconds(15);
     private static final int CONCURRENT_READS = 16;
+
+    /** The index of a smaller block was never cut for lack of memory. */
+    private static final long LEAST_CUT_BLOCK_BYTES = 8 << 20;
 
     private final BlockStore blocks;
     private final ObjectStore objects;
@@ -238,34 +243,63 @@ public final class IndexStore {
     }
 
     /**
-     * The files that a tenant has now, by two listings and the heads of its day files. A day file
-     * that is damaged or of another version is listed without blocks.
+     * The files that a tenant has now, by two listings and the heads of day files and of the
+     * indexes of large blocks. A day file that is damaged, cut or of another version is listed
+     * without blocks.
      */
     public IndexCatalog survey(TenantId tenant) throws IOException {
-        List<IndexEntry> entries = new ArrayList<>();
+        Map<UUID, IndexEntry> ofBlocks = new ConcurrentHashMap<>();
+        Set<UUID> large = new HashSet<>();
         for (ObjectInfo object : objects.list(tenant.value() + '/')) {
             if (object.key().endsWith('/' + BLOCK_INDEX)) {
                 BlockStore.blockOf(object.key())
-                        .map(block -> new IndexEntry(object.key(), object.size(), List.of(block)))
-                        .ifPresent(entries::add);
+                        .ifPresent(
+                                block ->
+                                        ofBlocks.put(
+                                                block,
+                                                new IndexEntry(
+                                                        object.key(),
+                                                        object.size(),
+                                                        List.of(block))));
+            } else if (object.size() >= LEAST_CUT_BLOCK_BYTES) {
+                BlockStore.blockOf(object.key()).ifPresent(large::add);
             }
         }
-        Set<IndexEntry> dayFiles = ConcurrentHashMap.newKeySet();
+        large.retainAll(ofBlocks.keySet());
+        Concurrently.forEach(
+                large,
+                CONCURRENT_READS,
+                block -> ofBlocks.put(block, checked(ofBlocks.get(block))));
+        Set<IndexEntry> entries = ConcurrentHashMap.newKeySet();
         Concurrently.forEach(
                 objects.list(folder(tenant.value())).stream()
                         .filter(object -> object.key().endsWith(DAY_SUFFIX))
                         .toList(),
                 CONCURRENT_READS,
-                object -> survey(object, dayFiles));
-        entries.addAll(dayFiles);
+                object -> survey(object, entries));
+        entries.addAll(ofBlocks.values());
         return IndexCatalog.of(entries);
+    }
+
+    private IndexEntry checked(IndexEntry index) {
+        try {
+            return new IndexEntry(
+                    index.key(), index.size(), index.blocks(), Omissions.isCut(open(index)));
+        } catch (IOException e) {
+            log.debug("{} is checked at the next survey: {}", index.key(), e.getMessage());
+            return index;
+        }
     }
 
     private void survey(ObjectInfo object, Set<IndexEntry> found) throws IOException {
         IndexEntry unread = new IndexEntry(object.key(), object.size(), List.of());
         try {
-            List<UUID> members = open(unread).members().stream().map(Member::block).toList();
-            found.add(new IndexEntry(object.key(), object.size(), members));
+            IndexFile file = open(unread);
+            List<UUID> members = file.members().stream().map(Member::block).toList();
+            found.add(
+                    Omissions.isCut(file)
+                            ? unread
+                            : new IndexEntry(object.key(), object.size(), members));
         } catch (NoSuchObjectException e) {
             log.debug("{} was deleted while it was listed", object.key());
         } catch (DamagedIndexException | IndexVersionException e) {
@@ -354,7 +388,10 @@ public final class IndexStore {
         cache.forget(Set.of(file.key()));
         if (failure instanceof DamagedIndexException damage) {
             try {
-                discard(damage);
+                // The pages of a file that was made again do not fit the head of its predecessor.
+                if (objects.stat(file.key()).size() == file.size()) {
+                    discard(damage);
+                }
             } catch (IOException e) {
                 warnings.warn(file.key(), "cannot delete {}: {}", file.key(), e.getMessage());
             }

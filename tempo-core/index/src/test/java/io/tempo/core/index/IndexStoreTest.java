@@ -10,6 +10,7 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.index.search.IndexSearch;
+import io.tempo.core.index.search.Omissions;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -22,8 +23,10 @@ import org.junit.jupiter.api.Test;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.LocalDate;
+import java.util.Base64;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 
@@ -38,10 +41,19 @@ final class IndexStoreTest {
 
     /** A block whose spans have the ids {@code <number>-0}, {@code <number>-1}, … */
     private BlockMeta block(int number, int spans) throws IOException {
+        return block(number, spans, 0);
+    }
+
+    /** Likewise; each span also has so many random bytes, which give the index room. */
+    private BlockMeta block(int number, int spans, int padding) throws IOException {
+        Random random = new Random(number);
+        byte[] state = new byte[padding];
         TestSpans out = new TestSpans();
         for (int span = 0; span < spans; span++) {
+            random.nextBytes(state);
             out.begin(1 + span / 10, 1 + span, 0)
                     .time(1_000_000_000L, 1)
+                    .attribute("padding", Base64.getEncoder().encodeToString(state))
                     .attribute("id", number + "-" + span)
                     .end();
         }
@@ -74,6 +86,32 @@ final class IndexStoreTest {
                         .matching(all, IndexSearch.Window.NONE, Conditions.of(TraceQl.parse(query)))
                         .stream()
                         .toArray();
+    }
+
+    @Test
+    void anIndexIsWholeThoughItsBlockIsFarLargerThanTheMemoryOfTheJob() throws IOException {
+        BlockMeta meta = block(1, 120_000, 100);
+        IndexEntry index = indexes.writeBlockIndex(meta, meta.size() / 20, () -> false);
+
+        assertThat(Omissions.fields(indexes.open(index))).isEmpty();
+        assertThat(matching(index, "{ span.id = `2-7` }")).isEmpty();
+        for (int span = 0; span < 120_000; span += 997) {
+            assertThat(matching(index, "{ span.id = `1-" + span + "` }")).hasSize(1);
+        }
+        assertThat(indexes.survey(TENANT).entries()).containsExactly(index);
+    }
+
+    @Test
+    void valuesThatWouldMakeAnIndexTooLargeAreNamed() throws IOException {
+        IndexFile file = indexes.open(index(block(1, 30_000)));
+
+        assertThat(Omissions.fields(file)).containsExactly("span.id");
+        assertThat(
+                        Omissions.of(
+                                file,
+                                Conditions.of(TraceQl.parse("{ .id = `1-1` && name = `a` }"))))
+                .containsOnlyKeys("span.id");
+        assertThat(Omissions.isCut(file)).as("making it again would not help").isFalse();
     }
 
     @Test

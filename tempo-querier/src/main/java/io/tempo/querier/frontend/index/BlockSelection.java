@@ -6,6 +6,7 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.IndexSearch.Window;
+import io.tempo.core.index.search.Omissions;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.QueryAccount;
 import io.tempo.querier.frontend.index.IndexedBlocks.Block;
@@ -164,6 +165,24 @@ public final class BlockSelection {
     /** Takes away the row groups that have nothing in the window, or where a condition fails. */
     public void exclude(Condition condition) throws InterruptedException {
         narrow(null, (search, rowGroups) -> search.matching(rowGroups, window, condition));
+        List<IndexedBlocks> files = indexed();
+        List<Optional<Map<String, BitSet>>> omitted =
+                read(files, each -> Omissions.of(each.file(), condition));
+        for (int i = 0; i < files.size(); i++) {
+            IndexedBlocks file = files.get(i);
+            omitted.get(i)
+                    .orElse(Map.of())
+                    .forEach((field, rowGroups) -> noteOmission(file, field, rowGroups));
+        }
+    }
+
+    private void noteOmission(IndexedBlocks file, String field, BitSet rowGroups) {
+        for (Block block : file.blocks()) {
+            IndexFile.Member member = file.member(block);
+            if (!rowGroups.get(member.firstRowGroup(), member.endRowGroup()).isEmpty()) {
+                scanned(block.meta(), "the index leaves out the values of " + field);
+            }
+        }
     }
 
     /**

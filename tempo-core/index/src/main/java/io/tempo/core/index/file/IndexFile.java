@@ -145,6 +145,11 @@ public final class IndexFile implements Weighed {
         return key;
     }
 
+    /** Its bytes when it was opened. */
+    public long size() {
+        return reader.size();
+    }
+
     /** The blocks that the file was made from. Some may not be live any more. */
     public List<Member> members() {
         return head.members();

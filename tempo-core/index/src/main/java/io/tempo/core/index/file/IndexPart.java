@@ -3,6 +3,7 @@ package io.tempo.core.index.file;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.TraceTable;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 
@@ -27,11 +28,15 @@ public interface IndexPart {
     void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes) throws IOException;
 
     /** The part of one block in the making. For one thread. */
-    interface Builder {
+    interface Builder extends Closeable {
         /** Adds a row group. They come in order, and all builders share the table. */
         void add(int rowGroup, TraceTable table) throws IOException;
 
         /** Writes the pages; none if the part is left out. */
         void write(IndexWriter out) throws IOException;
+
+        /** Deletes its temporary files. */
+        @Override
+        default void close() throws IOException {}
     }
 }

@@ -7,7 +7,9 @@ import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.index.search.FieldValues.Bounds;
 import io.tempo.core.model.ValueType;
 
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -24,6 +26,7 @@ final class FieldCollector {
 
     private final NeedleList needles;
     private final long maxNeedles;
+    private final NeedleFile file;
 
     /** Recent values, and for each the number of its field, its stripe and its type. */
     private final long[] recentValues = new long[1 << RECENT_BITS];
@@ -32,7 +35,7 @@ final class FieldCollector {
     private long fieldNumber;
 
     private int rowGroup;
-    private int firstNeedle;
+    private List<NeedleFile.Run> runs;
     private ByteStrings strings;
     private OwnerStripes stripes;
     private Set<Scalar> listed;
@@ -45,24 +48,16 @@ final class FieldCollector {
     private double min;
     private double max;
 
-    /**
-     * The needles of one field: a range of the list, sorted and distinct.
-     *
-     * @param isComplete false if the list had no room for them; the range is then empty
-     */
-    record Hashed(
-            String name, int from, int to, boolean isComplete, boolean hasText, boolean hasFloats) {
+    /** The needles of a field. */
+    record Hashed(String name, List<NeedleFile.Run> runs, boolean hasText, boolean hasFloats) {
         int count() {
-            return to - from;
+            return runs.stream().mapToInt(NeedleFile.Run::needles).sum();
         }
     }
 
-    /**
-     * A collector.
-     *
-     * @param maxNeedles the list does not grow beyond this
-     */
-    FieldCollector(NeedleList needles, long maxNeedles) {
+    /** Sorts at most {@code maxNeedles} at a time in the list, which is empty between fields. */
+    FieldCollector(NeedleList needles, long maxNeedles, NeedleFile file) {
+        this.file = file;
         this.needles = needles;
         this.maxNeedles = maxNeedles;
     }
@@ -71,7 +66,7 @@ final class FieldCollector {
     void begin(int newRowGroup, ByteStrings newStrings, OwnerStripes newStripes) {
         fieldNumber++;
         rowGroup = newRowGroup;
-        firstNeedle = needles.size();
+        runs = new ArrayList<>();
         strings = newStrings;
         stripes = newStripes;
         listed = new HashSet<>();
@@ -138,9 +133,9 @@ final class FieldCollector {
             addBound(number);
             hash = Needles.hash(number);
         }
-        isHashed &= needles.size() < maxNeedles;
-        if (isHashed) {
-            needles.add(Needles.of(hash, rowGroup, stripe));
+        needles.add(Needles.of(hash, rowGroup, stripe));
+        if (needles.size() >= maxNeedles) {
+            endRun();
         }
         if (isListed) {
             list(type, value);
@@ -190,12 +185,13 @@ final class FieldCollector {
             }
             summary.add(name, presence, values, rowGroup);
         }
-        if (isHashed) {
-            needles.sortDistinct(firstNeedle);
-            needles.joinStripes(firstNeedle);
-        } else {
-            needles.truncate(firstNeedle);
-        }
-        return new Hashed(name, firstNeedle, needles.size(), isHashed, hasText, hasFloats);
+        endRun();
+        return new Hashed(name, runs, hasText, hasFloats);
+    }
+
+    private void endRun() {
+        needles.sortDistinct(0);
+        needles.joinStripes(0);
+        runs.add(file.append(needles));
     }
 }

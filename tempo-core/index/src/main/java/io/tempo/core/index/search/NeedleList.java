@@ -29,11 +29,6 @@ final class NeedleList {
         size = newSize;
     }
 
-    /** Moves a range to a lower position. */
-    void moveDown(int from, int to, int target) {
-        System.arraycopy(needles, from, needles, target, to - from);
-    }
-
     /** Sorts the needles from a position on, and removes duplicates among them. */
     void sortDistinct(int from) {
         if (size - from < MIN_SCATTERED) {

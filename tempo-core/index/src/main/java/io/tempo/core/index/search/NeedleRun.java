@@ -14,7 +14,7 @@ import java.util.function.Function;
 final class NeedleRun {
     /** Gives the next pages; none at the end. */
     @FunctionalInterface
-    private interface Pages {
+    interface Pages {
         List<ByteBuffer> next() throws IOException;
     }
 
@@ -33,11 +33,9 @@ final class NeedleRun {
         this.damaged = damaged;
     }
 
-    /** Pages in memory. */
-    static NeedleRun of(List<ByteBuffer> pages) {
-        NeedleRun run = new NeedleRun(List::of, 0, Function.identity());
-        run.unread.addAll(pages);
-        return run;
+    /** Pages that this process has just written. */
+    static NeedleRun of(Pages pages) {
+        return new NeedleRun(pages, 0, Function.identity());
     }
 
     /**

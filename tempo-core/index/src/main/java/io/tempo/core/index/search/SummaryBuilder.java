@@ -156,6 +156,7 @@ final class SummaryBuilder {
             directory.writeVarint(number);
         }
         out.page(Summary.VALUES_PART, page.toByteArray());
+        directory.writeVarint(Summary.REVISION);
         out.headPage(Summary.PART, directory.toByteArray());
     }
 }

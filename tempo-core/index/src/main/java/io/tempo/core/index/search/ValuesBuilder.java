@@ -13,7 +13,6 @@ import io.tempo.core.model.ValueType;
 import io.tempo.core.traceql.Intrinsic;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -22,7 +21,7 @@ import java.util.List;
 /**
  * Makes the summary and the needles of a block in one pass over its columns. It reads them through
  * {@link TraceTable}, as queries do, so it sees exactly the values that they compare. The needles
- * of finished row groups wait encoded, in about two bytes each. Not thread-safe.
+ * wait in temporary files. Not thread-safe.
  */
 final class ValuesBuilder implements IndexPart.Builder {
     /** A needle is allowed for so many bytes of data, which keeps them at about 5% of a block. */
@@ -35,22 +34,21 @@ final class ValuesBuilder implements IndexPart.Builder {
 
     private static final int MIN_VALUE_BYTES = 32 << 10;
 
-    /** Heap for a needle of the current row group: the list grows, and is copied for sorting. */
+    /** Heap for a needle that is being sorted: the list grows, and is copied for sorting. */
     private static final int SORTING_BYTES = 20;
-
-    /** The most that an encoded needle takes. */
-    private static final int ENCODED_BYTES = 3;
-
-    private static final int RUN_PAGE_NEEDLES = 1 << 16;
 
     private final BlockReader block;
     private final int minStripedSpans;
-    private final long maxRunBytes;
+    private final long maxSorted;
     private final SummaryBuilder summary;
     private final NeedleList needles = new NeedleList();
     private final FieldCollector collector;
+
+    /** The needles of each field of the current row group, until it is known which are kept. */
+    private final NeedleFile ofFields = new NeedleFile();
+
+    private final NeedleFile kept = new NeedleFile();
     private final List<NeedleRun> runs = new ArrayList<>();
-    private long runBytes;
     private long needleCount;
 
     /** Whether the current row group is divided into stripes. */
@@ -59,17 +57,17 @@ final class ValuesBuilder implements IndexPart.Builder {
     ValuesBuilder(BlockReader block, long memoryBytes, int minStripedSpans) {
         this.block = block;
         this.minStripedSpans = minStripedSpans;
-        this.maxRunBytes = memoryBytes / 4;
+        this.maxSorted = Math.max(MIN_NEEDLES, memoryBytes / 2 / SORTING_BYTES);
         this.summary =
                 new SummaryBuilder(
                         block.rowGroupCount(),
                         Math.max(MIN_VALUE_BYTES, block.meta().size() / DATA_BYTES_PER_VALUE_BYTE),
-                        memoryBytes / 8);
-        this.collector = new FieldCollector(needles, memoryBytes * 5 / 8 / SORTING_BYTES);
+                        memoryBytes * 3 / 8);
+        this.collector = new FieldCollector(needles, maxSorted, ofFields);
     }
 
     @Override
-    public void add(int rowGroup, TraceTable table) {
+    public void add(int rowGroup, TraceTable table) throws IOException {
         boolean isRegular = hasSpansEverywhere(table);
         isStriped = isRegular && table.spanCount() >= minStripedSpans;
         Coverage coverage = summary.coverage();
@@ -77,7 +75,7 @@ final class ValuesBuilder implements IndexPart.Builder {
         coverage.tags().set(rowGroup, isRegular);
         coverage.striped().set(rowGroup, isStriped);
 
-        needles.truncate(0);
+        ofFields.clear();
         List<Hashed> fields = new ArrayList<>();
         addIntrinsics(rowGroup, table, fields);
         table.releaseIntrinsics();
@@ -86,22 +84,15 @@ final class ValuesBuilder implements IndexPart.Builder {
             table.releaseAttributes(scope);
         }
 
-        // Each row group has its share, so that the last ones of a large block have needles too.
-        long room = (maxRunBytes - runBytes) / (block.rowGroupCount() - rowGroup) / ENCODED_BYTES;
         long share =
                 block.meta().size() * table.traceCount() / Math.max(1, block.meta().totalObjects());
         long allowed = Math.max(MIN_NEEDLES, share / DATA_BYTES_PER_NEEDLE);
-        coverage.values()
-                .set(
-                        rowGroup,
-                        keepWithin(Math.min(room, allowed) - table.traceCount(), fields, rowGroup));
-        if (table.traceCount() <= room) {
-            coverage.traceIds().set(rowGroup);
-            OwnerStripes stripes = stripes(table, Intrinsic.TRACE_ID);
-            for (int trace = 0; trace < table.traceCount(); trace++) {
-                long hash = Needles.hash(table.traceId(trace));
-                needles.add(Needles.of(hash, rowGroup, stripes.stripeOf(trace)));
-            }
+        coverage.values().set(rowGroup, keepWithin(allowed - table.traceCount(), fields, rowGroup));
+        coverage.traceIds().set(rowGroup);
+        OwnerStripes stripes = stripes(table, Intrinsic.TRACE_ID);
+        for (int trace = 0; trace < table.traceCount(); trace++) {
+            long hash = Needles.hash(table.traceId(trace));
+            needles.add(Needles.of(hash, rowGroup, stripes.stripeOf(trace)));
         }
         addRun();
     }
@@ -183,14 +174,14 @@ final class ValuesBuilder implements IndexPart.Builder {
     }
 
     /**
-     * Removes the needles of whole fields until no more than a number are left. Fields with few
-     * values stay first, then texts, integers and floats: ids are seldom numbers, and never floats.
+     * Keeps the needles of whole fields, up to a number. Fields with few values stay first, then
+     * texts, integers and floats: ids are seldom numbers, and never floats.
      *
      * @return whether all stayed
      */
-    private boolean keepWithin(long allowed, List<Hashed> fields, int rowGroup) {
+    private boolean keepWithin(long allowed, List<Hashed> fields, int rowGroup) throws IOException {
         long few = allowed / 20;
-        List<Hashed> kept = new ArrayList<>();
+        boolean all = true;
         long left = allowed;
         fields.sort(
                 Comparator.comparing((Hashed field) -> field.count() > few)
@@ -198,39 +189,42 @@ final class ValuesBuilder implements IndexPart.Builder {
                         .thenComparing(Hashed::hasFloats)
                         .thenComparingInt(Hashed::count));
         for (Hashed field : fields) {
-            if (field.isComplete() && field.count() <= left) {
-                kept.add(field);
+            if (field.count() <= left) {
+                keep(field);
                 left -= field.count();
             } else {
                 summary.markUnhashed(field.name(), rowGroup);
+                all = false;
             }
         }
-        kept.sort(Comparator.comparingInt(Hashed::from));
-        int size = 0;
-        for (Hashed field : kept) {
-            needles.moveDown(field.from(), field.to(), size);
-            size += field.count();
+        return all;
+    }
+
+    private void keep(Hashed field) throws IOException {
+        for (NeedleFile.Run run : field.runs()) {
+            if (needles.size() + run.needles() > maxSorted) {
+                addRun();
+            }
+            ofFields.open(run).takeBelow(Needles.END, needles);
         }
-        needles.truncate(size);
-        return kept.size() == fields.size();
     }
 
     private void addRun() {
         needles.sortDistinct(0);
-        List<ByteBuffer> pages = new ArrayList<>();
-        for (int from = 0; from < needles.size(); from += RUN_PAGE_NEEDLES) {
-            int to = Math.min(needles.size(), from + RUN_PAGE_NEEDLES);
-            byte[] page = NeedlePage.encode(needles, from, to);
-            pages.add(ByteBuffer.wrap(page));
-            runBytes += page.length;
-        }
-        runs.add(NeedleRun.of(pages));
         needleCount += needles.size();
+        runs.add(kept.open(kept.append(needles)));
     }
 
     @Override
     public void write(IndexWriter out) throws IOException {
         NeedleSet.write(runs, needleCount, out);
         summary.write(out, needleCount);
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (kept) {
+            ofFields.close();
+        }
     }
 }

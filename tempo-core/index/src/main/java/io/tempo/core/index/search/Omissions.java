@@ -1,0 +1,71 @@
+package io.tempo.core.index.search;
+
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.traceql.Intrinsic;
+import io.tempo.core.traceql.Operator;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** What an index file leaves out, so that queries scan for it. */
+public final class Omissions {
+
+    private Omissions() {}
+
+    /** The fields whose values cannot be looked up in some row group, sorted. */
+    public static List<String> fields(IndexFile file) throws IOException {
+        Summary summary = Summary.of(file);
+        if (summary.fields().isEmpty()
+                && summary.coverage().values().cardinality() < file.rowGroups()) {
+            return List.of("some of its many fields");
+        }
+        return summary.fields().keySet().stream()
+                .filter(name -> !rowGroups(summary, name).isEmpty())
+                .sorted()
+                .toList();
+    }
+
+    /** For each field that a condition would look up, the row groups that leave it out, if any. */
+    public static Map<String, BitSet> of(IndexFile file, Condition condition) throws IOException {
+        Map<String, BitSet> omitted = new TreeMap<>();
+        for (String field : lookedUp(condition).toList()) {
+            omitted.put(field, rowGroups(Summary.of(file), field));
+        }
+        omitted.values().removeIf(BitSet::isEmpty);
+        return omitted;
+    }
+
+    /** Whether an earlier version has left out needles, perhaps only for lack of memory. */
+    public static boolean isCut(IndexFile file) throws IOException {
+        Summary summary = Summary.of(file);
+        Coverage coverage = summary.coverage();
+        return summary.revision() < Summary.REVISION
+                && RowGroups.both(coverage.values(), coverage.traceIds()).cardinality()
+                        < file.rowGroups();
+    }
+
+    /** Durations never have needles, and are no omission. */
+    private static BitSet rowGroups(Summary summary, String name) {
+        Summary.Field field = summary.fields().get(name);
+        return field == null
+                        || FieldNames.DURATIONS.keySet().stream()
+                                .map(Intrinsic::text)
+                                .anyMatch(name::equals)
+                ? new BitSet()
+                : RowGroups.both(field.presence().unlisted(), field.presence().unhashed());
+    }
+
+    private static Stream<String> lookedUp(Condition condition) {
+        return switch (condition) {
+            case Condition.AllOf all -> all.operands().stream().flatMap(Omissions::lookedUp);
+            case Condition.AnyOf any -> any.operands().stream().flatMap(Omissions::lookedUp);
+            case Condition.Comparison one when one.operator() == Operator.EQUAL ->
+                    Stream.of(one.field());
+            default -> Stream.of();
+        };
+    }
+}
