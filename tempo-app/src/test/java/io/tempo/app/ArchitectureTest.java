@@ -132,7 +132,8 @@ class ArchitectureTest {
     @Test
     void querierHasLayers() {
         mayUse("querier.job", "querier");
-        mayUse("querier.frontend", "querier", "querier.job");
+        mayUse("querier.frontend.index", "querier", "querier.job");
+        mayUse("querier.frontend", "querier", "querier.job", "querier.frontend.index");
         mayUse("querier", "querier", "querier.job");
         mayUse("querier.remote", "querier", "querier", "querier.frontend", "querier.job");
         slices().matching("io.tempo.querier.(**)").should().beFreeOfCycles().check(MainClasses.ALL);
@@ -245,7 +246,8 @@ class ArchitectureTest {
                 .that()
                 .resideInAPackage("io.tempo.launcher..")
                 .should()
-                .onlyDependOnClassesThat(resideInAnyPackage("io.tempo.launcher..", "java.."))
+                .onlyDependOnClassesThat(
+                        resideInAnyPackage("io.tempo.launcher..", "java..", "com.sun.management"))
                 .check(MainClasses.ALL);
     }
 

@@ -22,7 +22,7 @@ record BloomLookups(BlockStore store) {
     private static final long SHARD_BYTES = 100 << 10;
 
     /** The blocks that may have a trace of the task, or whose filter could not be read. */
-    List<BlockMeta> candidates(List<BlockMeta> blocks, Task.OfTraces<?> task, RunningJob job) {
+    List<BlockMeta> candidates(List<BlockMeta> blocks, Task.OfTraces<?> task, JobResources job) {
         List<TraceId> ids =
                 switch (task) {
                     case Task.FindTraces find -> find.ids();

@@ -20,7 +20,7 @@ import java.util.function.IntPredicate;
 final class JoinedScan implements TraceBatches.Visitor {
     private final Task.OfTables<?> task;
     private final TableVisitor<?> visitor;
-    private final RunningJob job;
+    private final JobResources job;
     private final SearchStats stats;
     private final Unreadable unreadable;
     private final List<MatchingTraces> partFilters;
@@ -28,7 +28,7 @@ final class JoinedScan implements TraceBatches.Visitor {
     JoinedScan(
             Task.OfTables<?> task,
             TableVisitor<?> visitor,
-            RunningJob job,
+            JobResources job,
             SearchStats stats,
             Unreadable unreadable) {
         this.task = task;

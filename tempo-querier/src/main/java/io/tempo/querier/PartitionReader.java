@@ -117,7 +117,7 @@ public final class PartitionReader {
         }
     }
 
-    private JobResult run(Job job, PartitionViews views, RunningJob control) {
+    private JobResult run(Job job, PartitionViews views, JobResources control) {
         return switch (job.task()) {
             case SearchTask search -> {
                 JobResult result = search(job, search, views, control);
@@ -132,7 +132,7 @@ public final class PartitionReader {
         };
     }
 
-    private JobResult search(Job job, SearchTask search, PartitionViews views, RunningJob control) {
+    private JobResult search(Job job, SearchTask search, PartitionViews views, JobResources control) {
         if (search.since() == 0) {
             return visit(job, search, views.parts(), views, control);
         }
@@ -145,7 +145,7 @@ public final class PartitionReader {
             Task.OfTables<?> task,
             List<RecentPart> parts,
             PartitionViews views,
-            RunningJob control) {
+            JobResources control) {
         List<RecentPart> wanted = new ArrayList<>();
         long bytes = 0;
         for (RecentPart part : parts) {

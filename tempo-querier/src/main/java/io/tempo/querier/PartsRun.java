@@ -40,10 +40,10 @@ final class PartsRun {
     private static final int MAX_RESERVED_PLACES = 64;
 
     private final long began = System.nanoTime();
-    private final RunningJob job;
+    private final JobResources job;
     private final Unreadable unreadable;
 
-    PartsRun(RunningJob job, Unreadable unreadable) {
+    PartsRun(JobResources job, Unreadable unreadable) {
         this.job = job;
         this.unreadable = unreadable;
     }

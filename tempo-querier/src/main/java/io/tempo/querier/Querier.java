@@ -64,7 +64,7 @@ public final class Querier implements JobRunner {
         return scheduler.run(job, control, running -> runHere(job, running));
     }
 
-    private JobResult runHere(Job job, RunningJob running) {
+    private JobResult runHere(Job job, JobResources running) {
         return switch (job.task()) {
             case Task.OfTables<?> task ->
                     TableRun.of(
@@ -88,7 +88,7 @@ public final class Querier implements JobRunner {
     }
 
     /** In a bucket, asking one bloom filter after the other would take a request's time each. */
-    private Scope narrowed(Scope scope, Task.OfTraces<?> task, RunningJob job) {
+    private Scope narrowed(Scope scope, Task.OfTraces<?> task, JobResources job) {
         if (!inBucket || !(scope instanceof Scope.Places places)) {
             return scope;
         }

@@ -85,7 +85,7 @@ public final class ScanScheduler {
      *
      * @throws MemoryRefusedException if its query was ended for lack of memory
      */
-    JobResult run(Job job, JobControl control, Function<RunningJob, JobResult> work) {
+    JobResult run(Job job, JobControl control, Function<JobResources, JobResult> work) {
         Optional<QueryAccount> local = control.account();
         if (local.isPresent()) {
             return run(local.get(), control, work);
@@ -100,9 +100,9 @@ public final class ScanScheduler {
     }
 
     private JobResult run(
-            QueryAccount query, JobControl control, Function<RunningJob, JobResult> work) {
+            QueryAccount query, JobControl control, Function<JobResources, JobResult> work) {
         while (true) {
-            try (RunningJob running = new RunningJob(control, query, processors)) {
+            try (JobResources running = new JobResources(control, query, processors)) {
                 return work.apply(running);
             } catch (MemoryRevokedException e) {
                 // The next attempt waits until the job that needed the memory has it.

@@ -46,7 +46,7 @@ final class TableRun {
     private final PartTests partTests;
     private final Optional<LiteralSearch> literal;
     private final TableVisitor<?> visitor;
-    private final RunningJob job;
+    private final JobResources job;
     private final ScanScheduler scheduler;
     private final SearchStats stats = new SearchStats();
     private final Unreadable unreadable = new Unreadable();
@@ -56,7 +56,7 @@ final class TableRun {
     private Optional<Bounds> starts = Optional.empty();
 
     private TableRun(
-            Task.OfTables<?> task, TraceSubset subset, RunningJob job, ScanScheduler scheduler) {
+            Task.OfTables<?> task, TraceSubset subset, JobResources job, ScanScheduler scheduler) {
         this.task = task;
         this.subset = subset;
         this.partTests = new PartTests(task, subset);
@@ -75,7 +75,7 @@ final class TableRun {
     static JobResult of(
             Task.OfTables<?> task,
             TraceSubset subset,
-            RunningJob job,
+            JobResources job,
             ScanScheduler scheduler,
             Consumer<TableRun> visits) {
         TableRun run = new TableRun(task, subset, job, scheduler);

@@ -39,7 +39,7 @@ final class TraceRun {
 
     private final long began = System.nanoTime();
     private final Task.OfTraces<?> task;
-    private final RunningJob job;
+    private final JobResources job;
     private final DecodedTraces decoded;
     private final List<TracePlace> places = new ArrayList<>();
     private final TraceCombiner spans;
@@ -57,14 +57,14 @@ final class TraceRun {
 
     /** Asks the places of a job. */
     static JobResult of(
-            Task.OfTraces<?> task, RunningJob job, ScanScheduler scheduler, Consumer<TraceRun> visits) {
+            Task.OfTraces<?> task, JobResources job, ScanScheduler scheduler, Consumer<TraceRun> visits) {
         TraceRun run = new TraceRun(task, job, scheduler.traces());
         visits.accept(run);
         run.visitPostponed();
         return run.result();
     }
 
-    private TraceRun(Task.OfTraces<?> task, RunningJob job, DecodedTraces decoded) {
+    private TraceRun(Task.OfTraces<?> task, JobResources job, DecodedTraces decoded) {
         this.decoded = decoded;
         this.task = task;
         this.job = job;

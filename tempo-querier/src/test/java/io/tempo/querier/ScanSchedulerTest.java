@@ -73,7 +73,7 @@ final class ScanSchedulerTest {
         return new Control(Optional.of(pool.queries().open("t")), new AtomicBoolean());
     }
 
-    private Future<JobResult> start(Control query, Consumer<RunningJob> work) {
+    private Future<JobResult> start(Control query, Consumer<JobResources> work) {
         return threads.submit(
                 () ->
                         scheduler.run(

@@ -13,7 +13,7 @@ import java.util.concurrent.CancellationException;
  * other. It reserves what it fetches, decodes and collects before it allocates that, and has a
  * processor only while it computes. For one thread.
  */
-final class RunningJob implements JobControl, ReadGate, AutoCloseable {
+final class JobResources implements JobControl, ReadGate, AutoCloseable {
 
     /** Memory is reserved in such steps. The first also covers the thread and a footer. */
     private static final long STEP_BYTES = 256 << 10;
@@ -36,7 +36,7 @@ final class RunningJob implements JobControl, ReadGate, AutoCloseable {
     private boolean hasProcessor;
     private long computingSinceNanos;
 
-    RunningJob(JobControl control, QueryAccount query, Processors processors) {
+    JobResources(JobControl control, QueryAccount query, Processors processors) {
         this.control = control;
         this.query = query;
         this.processors = processors;
