@@ -61,7 +61,6 @@
     <version.zipkin>2.27.1</version.zipkin>
     <version.zipkin-reporter>3.5.3</version.zipkin-reporter>
     <version.jaeger-client>1.8.1</version.jaeger-client>
-    <version.jmh>1.37</version.jmh>
     <version.selenium>4.55.0</version.selenium>
     <version.junit>5.14.5</version.junit>
     <version.assertj>3.27.7</version.assertj>
@@ -207,8 +206,6 @@
       </dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${version.slf4j}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-jdk14</artifactId><version>${version.slf4j}</version></dependency>
-      <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${version.jmh}</version></dependency>
-      <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-generator-annprocess</artifactId><version>${version.jmh}</version></dependency>
 
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${version.assertj}</version></dependency>
       <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>${version.jqwik}</version></dependency>

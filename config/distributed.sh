@@ -9,5 +9,5 @@ java=$JAVA_HOME/bin/java
 echo "building; the first time takes a few minutes" >&2
 output=$(cd "$root" && "$(command -v mvn || echo ./mvnw)" -q -B -DskipTests -P-train \
   -pl tests/servers/kafka,tempo-app,benchmarks -am package 2>&1) || { echo "$output" >&2; exit 1; }
-exec "$java" -Xmx64m -cp "$root/benchmarks/target/benchmarks.jar" io.tempo.benchmarks.ClusterBenchmark \
+exec "$java" -Xmx64m -jar "$root/benchmarks/target/benchmarks.jar" components --serve \
   --kafka-jars="$root/tests/servers/kafka/target/lib" "$@" -- "$java" -jar "$root/tempo-app/target/tempo.jar"

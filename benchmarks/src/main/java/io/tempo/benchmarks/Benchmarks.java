@@ -8,7 +8,14 @@ import picocli.CommandLine.ScopeType;
 @Command(
         name = "benchmarks",
         description = "Measures a server with Tempo's API and configuration. Linux only.",
-        subcommands = {IngestCost.class, Investigation.class, Spike.class, BucketBenchmark.class},
+        subcommands = {
+            IngestCost.class,
+            Investigation.class,
+            Spike.class,
+            BucketBenchmark.class,
+            ClusterBenchmark.class,
+            Soak.class
+        },
         scope = ScopeType.INHERIT,
         mixinStandardHelpOptions = true,
         showDefaultValues = true,

@@ -24,11 +24,8 @@ import java.util.stream.IntStream;
                     + " server with Tempo's API each question twice, in a new process. Prints"
                     + " seconds, the server's CPU seconds, and the reads and bytes of the bucket.",
             "The data is kept in the folder and used again, with any indexes that a server added."
-        },
-        mixinStandardHelpOptions = true,
-        showDefaultValues = true,
-        sortOptions = false)
-public final class BucketBenchmark implements Callable<Integer> {
+        })
+final class BucketBenchmark implements Callable<Integer> {
 
     /** Blocks are neither merged nor deleted, so that every server gets the same. */
     static final String SETTINGS =

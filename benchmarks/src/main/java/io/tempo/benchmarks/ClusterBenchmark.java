@@ -12,16 +12,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 
 /** The cost of each component, of this project or of Tempo. Measuring needs Linux. */
 @Command(
-        name = "cluster",
+        name = "components",
         description =
-                "Runs a broker and one process of each component. With --load, measures ingest and"
-                        + " queries.",
-        mixinStandardHelpOptions = true,
-        showDefaultValues = true)
-public final class ClusterBenchmark implements Callable<Integer> {
+                "Runs a broker and one process of each component. Measures them over a bucket under"
+                        + " the fleet's load, and then some queries.")
+final class ClusterBenchmark implements Callable<Integer> {
 
     /** Two cycles of the block-builder, in which one that keeps up stores all spans. */
     private static final Duration SETTLING = Duration.ofSeconds(65);
@@ -38,33 +37,44 @@ public final class ClusterBenchmark implements Callable<Integer> {
 
     @Mixin private LocalCluster cluster = new LocalCluster();
 
+    @Option(names = "--rate", description = "spans of 1 kB a second")
+    private int rate = 5_000;
+
+    @Option(names = "--seconds", description = "of sending")
+    private int seconds = 120;
+
     @Option(
-            names = "--load",
-            description =
-                    "shell command that sends spans to the OTLP port; without it, runs until it is"
-                            + " stopped")
-    private String load;
+            names = "--serve",
+            description = "measure nothing: keep blocks in a folder, and run until stopped")
+    private boolean serve;
 
     private final Map<String, Double> cpuSeconds = new HashMap<>();
 
-    public static void main(String[] arguments) {
-        BenchmarkCommand.run(new ClusterBenchmark(), arguments);
-    }
-
     @Override
-    public Integer call() throws IOException, InterruptedException {
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
         System.out.println("starting; logs  " + cluster.log("*"));
-        cluster.start();
-        System.out.println("look at traces  " + cluster.address("query-frontend"));
-        System.out.println("send spans to   " + cluster.otlp() + "/v1/traces");
-        if (load == null) {
+        if (serve) {
+            cluster.start("");
+            System.out.println("look at traces  " + cluster.address("query-frontend"));
+            System.out.println("send spans to   " + cluster.otlp() + "/v1/traces");
             Thread.currentThread().join();
         }
+        try (SlowBucket bucket = new SlowBucket(cluster.blocks(), Duration.ofMillis(20));
+                LocalCluster _ = cluster) {
+            cluster.start("127.0.0.1:" + bucket.port());
+            measure();
+        }
+        return 0;
+    }
+
+    private void measure() throws IOException, InterruptedException, ExecutionException {
         report("start");
         long start = Instant.now().minusSeconds(60).getEpochSecond();
-        if (new ProcessBuilder("sh", "-c", load).inheritIO().start().waitFor() != 0) {
-            throw new IOException("the load has failed");
+        try (ServerApi api = cluster.api("distributor")) {
+            FleetSender.Sent sent =
+                    FleetSender.send(api, rate, Duration.ofSeconds(seconds), Duration.ofSeconds(5));
+            System.out.printf("%n%,d spans were sent%n", sent.spans());
         }
         Thread.sleep(SETTLING);
         report("ingest");
@@ -76,7 +86,6 @@ public final class ClusterBenchmark implements Callable<Integer> {
             }
         }
         report("queries");
-        return 0;
     }
 
     private static void time(ServerApi api, String query, long start, long end)

@@ -65,22 +65,26 @@ final class LocalCluster implements AutoCloseable {
     private int otlpPort = 4318;
 
     @Option(
-            names = "--s3",
-            description =
-                    "host:port of a store with the bucket, key and secret 'tempo', in place of a"
-                            + " folder")
-    private String s3 = "";
-
-    @Option(
             names = "--partitions",
             description = "of the topic; Tempo uses one for each live-store")
     private int partitions = 1;
 
     private final SequencedMap<String, Process> processes = new LinkedHashMap<>();
+    private String s3 = "";
     private boolean closed;
 
-    /** Returns when all components are ready. */
-    void start() throws IOException, InterruptedException {
+    /** Where the blocks are stored. */
+    Path blocks() {
+        return directory.resolve("blocks").toAbsolutePath();
+    }
+
+    /**
+     * Returns when all components are ready.
+     *
+     * @param bucket host:port of a {@link SlowBucket}; empty to use a folder
+     */
+    void start(String bucket) throws IOException, InterruptedException {
+        s3 = bucket;
         for (int own : List.of(port, port + KAFKA, otlpPort)) {
             if (isOpen(own)) {
                 throw new IOException("port " + own + " is in use; see --port and --otlp-port");
@@ -141,7 +145,7 @@ final class LocalCluster implements AutoCloseable {
         Map<String, Object> values =
                 Map.ofEntries(
                         Map.entry("folder", folder),
-                        Map.entry("blocks", folder.resolveSibling("blocks")),
+                        Map.entry("blocks", blocks()),
                         Map.entry("http", own),
                         Map.entry("grpc", own + GRPC),
                         Map.entry("gossip", own + GOSSIP),

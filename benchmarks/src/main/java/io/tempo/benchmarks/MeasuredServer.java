@@ -1,17 +1,11 @@
 package io.tempo.benchmarks;
 
-import io.tempo.core.storage.blocks.BlockStore;
-
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * A server with Tempo's API, started by any command. Its working folder holds its data, and is kept
@@ -73,20 +67,6 @@ final class MeasuredServer implements AutoCloseable {
 
     private static Path data(Path folder) {
         return folder.resolve("data");
-    }
-
-    /** The size of the server's files. Hard links count once, and compacted blocks do not count. */
-    static long dataBytes(Path folder) throws IOException {
-        Map<Object, Long> sizes = new HashMap<>();
-        try (Stream<Path> files = Files.walk(data(folder))) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                boolean merged = Files.exists(file.resolveSibling(BlockStore.COMPACTED_META));
-                BasicFileAttributes attributes =
-                        Files.readAttributes(file, BasicFileAttributes.class);
-                sizes.merge(attributes.fileKey(), merged ? 0 : attributes.size(), Math::min);
-            }
-        }
-        return sizes.values().stream().mapToLong(Long::longValue).sum();
     }
 
     /** The time since the process started. */

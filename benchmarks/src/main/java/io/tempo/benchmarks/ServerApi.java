@@ -15,7 +15,6 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.Optional;
 
 /** An HTTP client of Tempo's API. */
@@ -47,10 +46,6 @@ final class ServerApi implements AutoCloseable {
     ServerApi(URI api, URI otlp) {
         this.api = api;
         this.otlp = otlp;
-    }
-
-    URI otlp() {
-        return otlp;
     }
 
     /** Whether the server accepts spans and queries. */
@@ -160,32 +155,9 @@ final class ServerApi implements AutoCloseable {
         return new String(answer(PROBE_TENANT, "/metrics", "*/*"), StandardCharsets.UTF_8);
     }
 
-    /** Traces that match a query, from the newest on. */
-    void search(String query, long startSeconds, long endSeconds)
-            throws IOException, InterruptedException {
-        answer(PROBE_TENANT, "/api/search?" + question(query, startSeconds, endSeconds), JSON);
-    }
-
-    void metrics(String query, long startSeconds, long endSeconds)
-            throws IOException, InterruptedException {
-        answer(
-                PROBE_TENANT,
-                "/api/metrics/query_range?" + question(query, startSeconds, endSeconds),
-                JSON);
-    }
-
     /** Gets a trace as Grafana does; fails if there is none. */
-    void trace(byte[] id) throws IOException, InterruptedException {
-        trace(PROBE_TENANT, HexFormat.of().formatHex(id));
-    }
-
     void trace(String tenant, String id) throws IOException, InterruptedException {
         answer(tenant, "/api/v2/traces/" + id, "application/protobuf");
-    }
-
-    /** A request that costs the server almost nothing. */
-    void echo() throws IOException, InterruptedException {
-        answer(PROBE_TENANT, "/api/echo", JSON);
     }
 
     private static String question(String query, long startSeconds, long endSeconds) {

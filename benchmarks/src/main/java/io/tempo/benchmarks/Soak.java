@@ -23,17 +23,14 @@ import java.util.function.ToDoubleFunction;
 
 /** Runs all shapes of traffic with queries for an hour, and judges the server. Linux only. */
 @Command(
-        name = "Soak",
+        name = "soak",
         description = {
             "Sends all shapes of traffic and queries to a new server, then kills and restarts it.",
             "Exits with 0 if no request failed, every span was counted once at all times, and"
                     + " the heap after collection and the open files were flat in the second half.",
             "Caches of blocks fill slowly up to their limits, so they are subtracted from the heap."
-        },
-        mixinStandardHelpOptions = true,
-        showDefaultValues = true,
-        sortOptions = false)
-public final class Soak implements Callable<Integer> {
+        })
+final class Soak implements Callable<Integer> {
 
     private static final int SAMPLES = 40;
 
@@ -63,12 +60,6 @@ public final class Soak implements Callable<Integer> {
     private double scale = 1;
 
     private record Sample(double heapMegabytes, long openFiles) {}
-
-    private Soak() {}
-
-    public static void main(String[] arguments) {
-        BenchmarkCommand.run(new Soak(), arguments);
-    }
 
     private double spansPerSecond(Traffic shape) {
         return scale

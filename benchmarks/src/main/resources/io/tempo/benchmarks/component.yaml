@@ -51,7 +51,7 @@ storage:
     blocklist_poll: 30s
     wal: {path: "<folder>/wal"}
     local: {path: "<blocks>"}
-    s3: {endpoint: "<s3>", bucket: tempo, region: local, access_key: tempo, secret_key: tempo, insecure: true, forcepathstyle: true}
+    s3: {endpoint: "<s3>", bucket: traces, region: local, access_key: tempo, secret_key: tempo, insecure: true, forcepathstyle: true}
 overrides:
   defaults:
     ingestion: {rate_limit_bytes: 1000000000, burst_size_bytes: 1000000000, max_traces_per_user: 0}
