@@ -334,9 +334,7 @@ final class Browser implements AutoCloseable {
 
     /** The page must not be wider than the window. */
     void checkWidth() {
-        assertThat(driver.executeScript("return document.documentElement.scrollWidth - innerWidth"))
-                .as("pixels beyond the window at %s", address())
-                .isEqualTo(0L);
+        awaitNoOverflow("return document.documentElement.scrollWidth - innerWidth", "the window");
     }
 
     /** An element's content must not overflow it: users do not expect to scroll there. */
@@ -344,9 +342,14 @@ final class Browser implements AutoCloseable {
         String script =
                 "const {scrollWidth, clientWidth} = document.querySelector(arguments[0]);"
                         + "return scrollWidth - clientWidth";
-        assertThat(driver.executeScript(script, selector))
-                .as("pixels beyond %s", selector)
-                .isEqualTo(0L);
+        awaitNoOverflow(script, selector);
+    }
+
+    /** Charts follow a new size of the window only with the next frames. */
+    private void awaitNoOverflow(String script, String what) {
+        new WebDriverWait(driver, HANGS, Duration.ofMillis(50))
+                .withMessage(() -> "content is wider than " + what + " at " + address())
+                .until(_ -> driver.executeScript(script, what).equals(0L));
     }
 
     /**
