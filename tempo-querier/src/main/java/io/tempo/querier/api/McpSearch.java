@@ -50,8 +50,6 @@ final class McpSearch {
             advice.alternatives().forEach(alternative -> notes.add(alternative.text()));
         }
         ObjectNode answer = JsonTrees.of(reply.message());
-        // It repeats the first of spanSets.
-        answer.path("traces").forEach(trace -> ((ObjectNode) trace).remove("spanSet"));
         if (!notes.isEmpty()) {
             notes.forEach(answer.putArray("notes")::add);
         }
