@@ -2,6 +2,7 @@ package io.tempo.querier;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.split.Place;
 import io.tempo.core.split.TraceBatches;
@@ -23,6 +24,7 @@ public final class Querier implements JobRunner {
     private final BlockStore store;
     private final JobRunner partitions;
     private final ScanScheduler scheduler;
+    private final FlatTables flatTables;
     private final boolean inBucket;
 
     /** A querier of a process that has all recent data itself. */
@@ -40,20 +42,30 @@ public final class Querier implements JobRunner {
      * @param partitions does the jobs on partitions of the span log
      */
     public Querier(BlockStore store, JobRunner partitions) {
-        this(store, partitions, ScanScheduler.standalone(), false);
+        this(store, partitions, ScanScheduler.standalone(), new IndexStore(store, 1 << 20), false);
     }
 
     private Querier(
-            BlockStore store, JobRunner partitions, ScanScheduler scheduler, boolean inBucket) {
+            BlockStore store,
+            JobRunner partitions,
+            ScanScheduler scheduler,
+            IndexStore indexes,
+            boolean inBucket) {
+        this.flatTables = new FlatTables(indexes);
         this.store = store;
         this.partitions = partitions;
         this.scheduler = scheduler;
         this.inBucket = inBucket;
     }
 
-    /** The same under the scheduler of a process, with its blocks in a bucket or a folder. */
-    public Querier with(ScanScheduler scans, boolean blocksInBucket) {
-        return new Querier(store, partitions, scans, blocksInBucket);
+    /** The same with the scheduler and the index cache of a process. */
+    public Querier with(ScanScheduler scans, IndexStore indexes, boolean blocksInBucket) {
+        return new Querier(store, partitions, scans, indexes, blocksInBucket);
+    }
+
+    /** Where its blocks are. */
+    public BlockStore store() {
+        return store;
     }
 
     @Override
@@ -146,12 +158,7 @@ public final class Querier implements JobRunner {
             run.unreadable().add(e);
             return;
         }
-        // What a meta counts beyond the file's row groups is not there.
-        int rowGroups = Math.min(stored.toRowGroup(), block.rowGroupCount());
-        for (int g = stored.fromRowGroup(); g < rowGroups; g++) {
-            int rowGroup = g;
-            run.scan(gate -> run.table(block, rowGroup, stored.stripes(), gate));
-        }
+        run.visit(stored, block, flatTables);
     }
 
     private void visit(TraceRun run, Scope scope) {

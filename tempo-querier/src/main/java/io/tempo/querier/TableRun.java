@@ -4,6 +4,9 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.flat.FlatQuery;
+import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.Purpose;
 import io.tempo.core.model.TraceId;
@@ -45,12 +48,14 @@ final class TableRun {
     private final TraceSubset subset;
     private final PartTests partTests;
     private final Optional<LiteralSearch> literal;
+    private final Optional<FlatQuery> flatQuery;
     private final TableVisitor<?> visitor;
     private final JobResources job;
     private final ScanScheduler scheduler;
     private final SearchStats stats = new SearchStats();
     private final Unreadable unreadable = new Unreadable();
     private int tables;
+    private int flatTables;
 
     /** As {@link JobResult#starts}. */
     private Optional<Bounds> starts = Optional.empty();
@@ -61,6 +66,7 @@ final class TableRun {
         this.subset = subset;
         this.partTests = new PartTests(task, subset);
         this.literal = LiteralSearch.of(task.partFilters());
+        this.flatQuery = task.flatQuery().filter(_ -> subset.sample().isAll());
         this.visitor = task.begin(job);
         visitor.skip(subset.without());
         this.job = job;
@@ -114,8 +120,44 @@ final class TableRun {
         }
     }
 
+    void visit(Scope.StoredBlock stored, BlockReader block, FlatTables flat) {
+        Optional<IndexFile> index = flatQuery.flatMap(_ -> flat.indexOf(stored.meta()));
+        // What a meta counts beyond the file's row groups is not there.
+        int rowGroups = Math.min(stored.toRowGroup(), block.rowGroupCount());
+        for (int g = stored.fromRowGroup(); g < rowGroups && !visitor.isDone(); g++) {
+            int rowGroup = g;
+            if (index.isEmpty() || !scanFlat(flat, index.get(), block, rowGroup)) {
+                scan(gate -> table(block, rowGroup, stored.stripes(), gate));
+            }
+        }
+    }
+
+    /** Looks at the flat table of a row group; false if that cannot answer for it. */
+    private boolean scanFlat(FlatTables flat, IndexFile index, BlockReader block, int rowGroup) {
+        try {
+            job.begin(Purpose.FETCH, 0);
+            TraceTable table = block.table(rowGroup, job);
+            FlatScan scan =
+                    flat.open(flatQuery.orElseThrow(), index, rowGroup, table, job).orElse(null);
+            if (scan == null) {
+                return false;
+            }
+            scan.readAhead(task.startNanos(), task.endNanos());
+            job.begin(Purpose.SCAN, scan.memoryBytes());
+            scan.forEach(batch -> visitor.visit(batch, new SearchStats()));
+            stats.add(table.traceCount(), scan.spans(), scan.bytesRead());
+            count(table);
+            flatTables++;
+        } catch (UncheckedIOException e) {
+            unreadable.add(e);
+        } finally {
+            job.end();
+        }
+        return true;
+    }
+
     /** The job's traces in some stripes of a row group; as {@link Opener}. */
-    TraceTable table(BlockReader block, int rowGroup, Stripes stripes, ReadGate gate)
+    private TraceTable table(BlockReader block, int rowGroup, Stripes stripes, ReadGate gate)
             throws IOException {
         int from = stripes.fromRow(block.rows(rowGroup));
         int to = stripes.toRow(block.rows(rowGroup));
@@ -269,7 +311,8 @@ final class TableRun {
                         tables,
                         System.nanoTime() - began,
                         unreadable.problems(),
-                        unreadable.gone()),
+                        unreadable.gone())
+                        .withFlatTables(flatTables),
                 starts);
     }
 }

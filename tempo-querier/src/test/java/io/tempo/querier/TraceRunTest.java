@@ -56,7 +56,7 @@ final class TraceRunTest {
     private Answer.Spans read(Span begin, long maxBytes) {
         return (Answer.Spans)
                 new Querier(kit.store)
-                        .with(scheduler, false)
+                        .with(scheduler, kit.indexes, false)
                         .run(
                                 new Job(
                                         TenantId.SINGLE_TENANT,

@@ -22,7 +22,9 @@ record Queriers(JobRunner runner, int scans, int waitingScans) {
     static Queriers of(Shell shell, Querier querier, int processors) {
         boolean inBucket = shell.config().storage().trace().backend() != StorageBackend.LOCAL;
         return new Queriers(
-                new MeasuredJobs(querier.with(shell.scans(), inBucket), shell),
+                new MeasuredJobs(
+                        querier.with(shell.scans(), shell.indexes(querier.store()), inBucket),
+                        shell),
                 processors,
                 inBucket ? shell.scans().waitingScans() : 0);
     }

@@ -107,6 +107,9 @@ final class ReportJson {
 
     private static void work(ObjectNode node, JobWork work) {
         node.put("rowGroups", work.rowGroups());
+        if (work.flatTables() > 0) {
+            node.put("flatTables", work.flatTables());
+        }
         node.put("bytes", work.bytes());
         node.put("traces", work.traces());
         node.put("spans", work.spans());

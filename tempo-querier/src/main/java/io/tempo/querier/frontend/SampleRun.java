@@ -1,8 +1,10 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.search.Condition;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceOrder;
+import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SampleRange;
 import io.tempo.querier.job.Scope;
@@ -72,12 +74,16 @@ final class SampleRun {
     }
 
     SampleAnswer draw() throws InterruptedException {
-        SplitTraces split = new SplitTraces(session, task);
+        BlockSelection selection = session.select(task);
+        // Any part of a trace tells whether it has a threshold, and indexes know where none has.
+        boolean isProbe = task.probesSampling();
+        if (isProbe) {
+            selection.exclude(new Condition.HasThreshold());
+        }
+        SplitTraces split = new SplitTraces(session, task, _ -> isProbe);
         split.findAll();
         List<PlannedJob> scans =
-                session.newestFirst(task, session.select(task), 1).stream()
-                        .flatMap(split::without)
-                        .toList();
+                session.newestFirst(task, selection, 1).stream().flatMap(split::without).toList();
         int wanted = task.limits().traces();
         TopTraces top = new TopTraces(task.order(), wanted, () -> 0, Long.MAX_VALUE);
         bytes = scans.stream().mapToLong(PlannedJob::bytes).sum();

@@ -53,9 +53,19 @@ final class SeriesMerger implements Merger {
 
     /** The jobs for what the indexes leave. */
     private List<PlannedJob> scans(BlockSelection selection) throws InterruptedException {
-        RollupAnswers.add(task.plan(), selection, all);
+        addRollups(selection);
         selection.exclude(task.condition());
-        return session.newestFirst(task, selection, session.config().metrics().targetBytesPerJob());
+        return session
+                .newestFirst(task, selection, session.config().metrics().targetBytesPerJob())
+                .stream()
+                .map(job -> job.with(job.job().subset().within(task.subset())))
+                .toList();
+    }
+
+    private void addRollups(BlockSelection selection) throws InterruptedException {
+        if (task.subset().isAll()) {
+            RollupAnswers.add(task.plan(), selection, all);
+        }
     }
 
     private List<PlannedJob> wholeTraceJobs(BlockSelection selection) throws InterruptedException {
@@ -64,16 +74,18 @@ final class SeriesMerger implements Merger {
                         .filter(selection::isIndexed)
                         .mapToLong(BlockMeta::size)
                         .sum();
-        if (bytes > (task.allowsEstimate() ? MAX_ESTIMATE_BYTES : MAX_SCANNED_BYTES)) {
-            RollupAnswers.add(task.plan(), selection, all);
-            if (selection.hasAnswers() && !task.allowsEstimate()) {
+        long limit = task.allowsEstimate() ? MAX_ESTIMATE_BYTES : MAX_SCANNED_BYTES;
+        if (bytes > limit) {
+            addRollups(selection);
+            if (selection.hasAnswers()) {
                 session.lacks(
-                        "in over %d GiB of blocks, rollups count split traces part by part: ask for a shorter time range, or add with (index=false)"
-                                .formatted(MAX_SCANNED_BYTES >> 30));
+                        "in over %d MiB of blocks, traces that are split between blocks count part by part; a shorter time range is exact"
+                                .formatted(limit >> 20));
             }
         }
         SplitTraces split = new SplitTraces(session, task, block -> !selection.isScanned(block));
-        List<PlannedJob> joins = split.findAll();
+        List<PlannedJob> ofAll = split.findAll();
+        List<PlannedJob> joins = task.subset().isAll() ? ofAll : split.joins(_ -> task.subset());
         selection.exclude(task.condition());
         selection.withSplitTraces(split.blocks());
         return Stream.concat(joins.stream(), scans(selection).stream().flatMap(split::without))

@@ -172,7 +172,9 @@ final class SplitTraces {
         }
         boolean isRemote = scan.job().scope() instanceof Scope.Partitions;
         return Stream.of(
-                scan.with(new TraceSubset(TraceIds.union(split), isRemote, SampleRange.ALL)));
+                scan.with(
+                        new TraceSubset(
+                                TraceIds.union(split), isRemote, scan.job().subset().sample())));
     }
 
     private Stream<Object> keysOf(PlannedJob scan) {

@@ -36,25 +36,30 @@ abstract class TagMerger<C> implements Merger {
 
     abstract boolean isFull();
 
+    /** An empty merger whose jobs read only blocks. */
+    abstract TagMerger<C> again();
+
     /** Asks the indexes, and scans what they cannot answer. */
     static <C> QueryFrontend.TagAnswer<C> answer(
             QuerySession session,
-            Supplier<TagMerger<C>> empty,
+            TagMerger<C> tags,
             PartialAnswers<QueryFrontend.TagAnswer<C>> partial)
             throws InterruptedException {
         // The tenant's limits bound the answer, and an operator may have lifted them.
         session.allowLargeAnswer();
-        TagMerger<C> tags = empty.get();
         BlockSelection selection = session.select(tags.task);
         tags.addIndexed(selection);
-        if (!selection.hasAnswers()) {
+        boolean usesFlatTables =
+                tags.task.flatQuery().isPresent()
+                        && session.blocks().stream().anyMatch(selection::isIndexed);
+        if (!selection.hasAnswers() && !usesFlatTables) {
             return tags.scan(session, selection, partial);
         }
         QueryFrontend.TagAnswer<C> answer =
                 tags.scan(session, selection, PartialAnswers.unwanted());
         // An answer that is cut has the newest tags, in an order that only a scan knows.
         return tags.isFull()
-                ? empty.get().scan(session, session.select(tags.task), partial)
+                ? tags.again().scan(session, session.select(tags.task), partial)
                 : answer;
     }
 
@@ -88,6 +93,11 @@ abstract class TagMerger<C> implements Merger {
     static TagMerger<TagNames> of(TagNamesTask task) {
         return new TagMerger<>(task, task.collector()) {
             @Override
+            TagMerger<TagNames> again() {
+                return of(task);
+            }
+
+            @Override
             void addIndexed(BlockSelection selection) throws InterruptedException {
                 IndexedTags.collect(selection, task.filter(), found);
             }
@@ -111,6 +121,11 @@ abstract class TagMerger<C> implements Merger {
 
     static TagMerger<TagValues> of(TagValuesTask task) {
         return new TagMerger<>(task, task.collector()) {
+            @Override
+            TagMerger<TagValues> again() {
+                return of(task.flatQuery().isPresent() ? task.withoutIndex() : task);
+            }
+
             @Override
             void addIndexed(BlockSelection selection) throws InterruptedException {
                 IndexedTags.collect(selection, task.filter(), found);

@@ -16,6 +16,7 @@ import java.util.UUID;
  * @param unreadable what is wrong with data that could not be read
  * @param gone blocks among that data of which an object was not there: they may have been deleted
  *     since they were listed
+ * @param flatTables those of the row groups that were read from an index
  */
 public record JobWork(
         long traces,
@@ -24,7 +25,8 @@ public record JobWork(
         int rowGroups,
         long nanos,
         List<String> unreadable,
-        List<UUID> gone) {
+        List<UUID> gone,
+        int flatTables) {
 
     /** Nothing done. */
     public static final JobWork NONE = new JobWork(0, 0, 0, 0, 0, List.of());
@@ -42,7 +44,7 @@ public record JobWork(
             int rowGroups,
             long nanos,
             List<String> unreadable) {
-        this(traces, spans, bytes, rowGroups, nanos, unreadable, List.of());
+        this(traces, spans, bytes, rowGroups, nanos, unreadable, List.of(), 0);
     }
 
     /** Both together; of {@code unreadable} and {@code gone}, this one's. */
@@ -54,12 +56,18 @@ public record JobWork(
                 rowGroups + other.rowGroups,
                 nanos + other.nanos,
                 unreadable,
-                gone);
+                gone,
+                flatTables + other.flatTables);
     }
 
     /** The same work, and what could not be read. */
     public JobWork withUnreadable(List<String> messages) {
-        return new JobWork(traces, spans, bytes, rowGroups, nanos, messages, gone);
+        return new JobWork(traces, spans, bytes, rowGroups, nanos, messages, gone, flatTables);
+    }
+
+    /** The same work, with so many of its row groups read from an index. */
+    public JobWork withFlatTables(int count) {
+        return new JobWork(traces, spans, bytes, rowGroups, nanos, unreadable, gone, count);
     }
 
     /** What the counters of a finished job say. */
@@ -76,6 +84,7 @@ public record JobWork(
                 rowGroups,
                 nanos,
                 unreadable,
-                gone);
+                gone,
+                0);
     }
 }

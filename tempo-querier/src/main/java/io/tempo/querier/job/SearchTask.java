@@ -5,6 +5,7 @@ import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.search.DetailsHint;
 import io.tempo.core.search.SearchExecutor;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TagSearch;
@@ -195,6 +196,13 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
     public Limits limits() {
         return limits;
+    }
+
+    /** Whether it only asks if traces have sampling thresholds. */
+    public boolean probesSampling() {
+        return question instanceof Question.TraceQlQuery(String text)
+                && DetailsHint.of(TraceQl.parseAndValidate(text))
+                        .equals(Optional.of(DetailsHint.SAMPLING));
     }
 
     public TraceOrder order() {

@@ -1,6 +1,7 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.model.TraceId;
@@ -15,8 +16,9 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.PartialSeries;
 
 import java.util.List;
-import java.util.function.LongPredicate;
+import java.util.Optional;
 import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 
 /** What a metrics query counts and measures. Immutable. */
 public final class SeriesTask implements Task.OfTables<Answer.Series> {
@@ -49,6 +51,15 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
         return parsed.hints().findBoolean("sample").orElse(false);
     }
 
+    /** The traces that count, by the hint {@code subset}. */
+    public SampleRange subset() {
+        return parsed.hints()
+                .findNumber("subset")
+                .filter(share -> share > 0 && share < 1)
+                .map(share -> new SampleRange(0, share))
+                .orElse(SampleRange.ALL);
+    }
+
     @Override
     public boolean usesIndex() {
         return parsed.hints().usesIndex();
@@ -67,6 +78,11 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     @Override
     public List<Pipeline> partFilters() {
         return SpanRelations.partFilters(parsed);
+    }
+
+    @Override
+    public Optional<FlatQuery> flatQuery() {
+        return usesIndex() ? FlatQuery.of(plan) : Optional.empty();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TagValues;
@@ -8,6 +9,7 @@ import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.engine.SearchStats;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The values of a tag.
@@ -43,6 +45,19 @@ public record TagValuesTask(
     @Override
     public Condition condition() {
         return filter.condition();
+    }
+
+    /** Without a filter, summaries and the dictionaries of blocks answer sooner. */
+    @Override
+    public Optional<FlatQuery> flatQuery() {
+        return usesIndex && filter != SpanFilter.ALL
+                ? FlatQuery.of(filter.plan(), field)
+                : Optional.empty();
+    }
+
+    /** The same, answered by the blocks alone. */
+    public TagValuesTask withoutIndex() {
+        return new TagValuesTask(field, filter, limit, maxBytes, startNanos, endNanos, false);
     }
 
     /** Collects values with the limits of this. */

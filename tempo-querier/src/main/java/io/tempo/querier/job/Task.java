@@ -2,6 +2,7 @@ package io.tempo.querier.job;
 
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.TraceId;
@@ -55,6 +56,11 @@ public sealed interface Task<A extends Answer> {
         /** As {@link io.tempo.core.traceql.SpanRelations#partFilters}. */
         default List<Pipeline> partFilters() {
             return List.of();
+        }
+
+        /** Present if the flat tables of indexes may answer in place of the blocks. */
+        default Optional<FlatQuery> flatQuery() {
+            return Optional.empty();
         }
 
         /** What is asked, apart from the window: equal for tasks that ask the same. */

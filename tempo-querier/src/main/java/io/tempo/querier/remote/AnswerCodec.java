@@ -58,6 +58,7 @@ final class AnswerCodec {
                                         .setSpans(work.spans())
                                         .setBytes(work.bytes())
                                         .setRowGroups(work.rowGroups())
+                                        .setFlatTables(work.flatTables())
                                         .setNanos(work.nanos())
                                         .addAllUnreadable(work.unreadable())
                                         .addAllGone(
@@ -163,7 +164,8 @@ final class AnswerCodec {
                         work.getRowGroups(),
                         work.getNanos(),
                         work.getUnreadableList(),
-                        work.getGoneList().stream().map(UUID::fromString).toList()),
+                        work.getGoneList().stream().map(UUID::fromString).toList(),
+                        work.getFlatTables()),
                 done.hasStarts() ? Optional.of(bounds(done.getStarts())) : Optional.empty(),
                 done.hasSections()
                         ? Optional.of(StoredBlocks.of(done.getSections()).named())

@@ -175,6 +175,7 @@ final class JobCodec {
                 .setFilter(task.filter().text())
                 .setLimit(task.limit())
                 .setMaxBytes(task.maxBytes())
+                .setUsesIndex(task.usesIndex())
                 .build();
     }
 
@@ -299,7 +300,8 @@ final class JobCodec {
                 message.getLimit(),
                 message.getMaxBytes(),
                 message.getWindow().getStartNanos(),
-                message.getWindow().getEndNanos());
+                message.getWindow().getEndNanos(),
+                message.getUsesIndex());
     }
 
     private static SpanFilter ofTrace(String text) {

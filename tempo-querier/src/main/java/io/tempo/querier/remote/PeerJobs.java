@@ -70,7 +70,7 @@ public final class PeerJobs implements JobRunner {
         JobResult nothing = LiveStoreClient.nothing(job, control, member + " has left");
         return new JobResult(
                 nothing.answer(),
-                new JobWork(0, 0, 0, 0, 0, nothing.work().unreadable(), List.of(member.id())));
+                new JobWork(0, 0, 0, 0, 0, nothing.work().unreadable(), List.of(member.id()), 0));
     }
 
     private JobResult ask(Member member, Job job, JobControl control) throws IOException {

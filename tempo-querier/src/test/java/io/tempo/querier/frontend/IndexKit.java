@@ -89,7 +89,8 @@ final class IndexKit {
                             FrontendKit.memory(answerBytes),
                             metrics,
                             Clock.systemUTC());
-            querier = new Querier(own, liveStores).with(scans, false);
+            querier =
+                    new Querier(own, liveStores).with(scans, new IndexStore(own, 32 << 20), false);
             workers = new LocalWorkers(queue, wire.apply(querier), 2);
         }
 

@@ -309,6 +309,8 @@ final class IndexProperties {
                                                             answer.axis(),
                                                             0,
                                                             answer.axis().intervals()))
+                                    // Flat tables may choose other exemplars.
+                                    .map(series -> series.toBuilder().clearExemplars().build())
                                     .toList(),
                             answer.work());
                 });

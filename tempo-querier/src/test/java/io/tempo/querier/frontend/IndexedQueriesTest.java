@@ -11,10 +11,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TypedValue;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.TestSpans;
@@ -128,6 +130,82 @@ final class IndexedQueriesTest {
                         .as(query)
                         .hasSizeLessThanOrEqualTo(60)
                         .noneMatch(key -> key.contains("bloom"));
+            }
+        }
+    }
+
+    @Test
+    void aFlatTableCountsByAnyAttributeUnlessItIsDamaged() throws Exception {
+        IndexKit kit = new IndexKit();
+        BlockMeta block = kit.write(spans(1, START + SECOND, 100).columns());
+        kit.indexAll();
+        SeriesTask task =
+                new SeriesTask(
+                        "{ span.request.id =~ \"1-7.*\" }  | sum_over_time(duration)",
+                        new MetricsRequest(TimeAxis.instant(START, END), true, 0, 1 << 30));
+        for (int flatTables : List.of(1, 0)) {
+            try (IndexKit.Server server = kit.server()) {
+                MetricsAnswer answer =
+                        server.frontend.metrics(FrontendKit.query(), task, 0, unwanted());
+                assertThat(answer.series().getFirst().values()).containsExactly(11);
+                assertThat(answer.work().unreadable()).isEmpty();
+                assertThat(answer.work().work().flatTables()).isEqualTo(flatTables);
+            }
+            if (flatTables > 0) {
+                String key =
+                        BlockStore.key(IndexKit.TENANT, block.blockId(), IndexStore.BLOCK_INDEX);
+                byte[] index = kit.objects.get(key).clone();
+                index[0] ^= 1;
+                kit.objects.put(key, index);
+            }
+        }
+        assertThat(kit.indexes.survey(IndexKit.TENANT).hasBlockIndex(block.blockId())).isFalse();
+    }
+
+    @Test
+    void theProbeForSamplingReadsOnlyBlocksWithThresholds() throws Exception {
+        IndexKit kit = new IndexKit();
+        kit.write(spans(1, START, 100).columns());
+        TestSpans sampled = new TestSpans();
+        sampled.begin(1, 1, 0).time(START + SECOND, 1).traceState("ot=th:c").end();
+        BlockMeta block = kit.write(sampled.columns());
+        kit.indexAll();
+        SearchTask probe =
+                new SearchTask(
+                        new SearchTask.Question.TraceQlQuery(
+                                "{} with (order=\"random\", details=\"sampling\")"),
+                        new SearchTask.Limits(START, END, 100, 1, 1 << 30));
+        try (IndexKit.Server server = kit.server()) {
+            assertThat(
+                            server.frontend
+                                    .sample(
+                                            FrontendKit.query(),
+                                            probe,
+                                            new SampleExtent(0, 1, false))
+                                    .traces())
+                    .extracting(drawn -> drawn.trace().details().adjustedCount())
+                    .containsExactly(4.0);
+            assertThat(blocksRead(server)).containsExactly(block.blockId().toString());
+        }
+    }
+
+    @Test
+    void aSubsetCountsWholeTracesAndIsNotScaled() throws Exception {
+        try (IndexKit.Server server = FORTNIGHT.server()) {
+            for (String spans : List.of("{ }", "{ trace:duration > 1s }")) {
+                SeriesTask task =
+                        new SeriesTask(
+                                spans + " | count_over_time() with (subset=0.1)",
+                                new MetricsRequest(
+                                        TimeAxis.instant(START - SECOND, END), true, 0, 1 << 30));
+                double count =
+                        server.frontend
+                                .metrics(FrontendKit.query(), task, 0, unwanted())
+                                .series()
+                                .getFirst()
+                                .values()[0];
+                assertThat(count / (BLOCKS * SPANS)).isBetween(0.09, 0.11);
+                assertThat(count % 10).isZero();
             }
         }
     }

@@ -167,8 +167,7 @@ class DiagnosisTest {
                 .isEqualTo(300_000);
         assertThat(tool("traceql-search", "query", "{ }").at("/traces/0").fieldNames())
                 .toIterable()
-                .contains("spanSets")
-                .doesNotContain("spanSet");
+                .contains("spanSets", "spanSet");
     }
 
     @Test

@@ -65,7 +65,12 @@ public final class IndexCatalog implements Weighed {
 
     /** Whether a block has an index in its own folder that need not be made again. */
     public boolean hasBlockIndex(UUID block) {
-        return blockIndexes.containsKey(block) && !blockIndexes.get(block).isCut();
+        return blockIndexes.containsKey(block) && !blockIndexes.get(block).isOutdated();
+    }
+
+    /** The index in a block's own folder. */
+    public Optional<IndexEntry> blockIndex(UUID block) {
+        return Optional.ofNullable(blockIndexes.get(block));
     }
 
     /** The file to ask about a block: a day file if one has it, else its own index. */

@@ -4,11 +4,11 @@ import com.google.common.io.Closer;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
-import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.index.flat.FlatTablePart;
 import io.tempo.core.index.rollup.RollupPart;
 import io.tempo.core.index.search.TimesPart;
 import io.tempo.core.index.search.ValuesPart;
@@ -23,11 +23,8 @@ import java.util.function.BooleanSupplier;
 
 /** Writes index files with all their parts. */
 final class IndexParts {
-    /**
-     * In the order in which they see a row group. {@link ValuesPart} is last, because it releases
-     * the columns of attributes as it goes.
-     */
-    static final List<IndexPart> ALL = List.of(new TimesPart(), new RollupPart(), new ValuesPart());
+    static final List<IndexPart> ALL =
+            List.of(new TimesPart(), new RollupPart(), new ValuesPart(), new FlatTablePart());
 
     private IndexParts() {}
 
@@ -49,13 +46,10 @@ final class IndexParts {
         try (Closer closer = Closer.create()) {
             builders.forEach(closer::register);
             for (int rowGroup = 0; rowGroup < rowGroups; rowGroup++) {
-                TraceTable table = block.table(rowGroup);
-                for (IndexPart.Builder builder : builders) {
-                    if (cancelled.getAsBoolean()) {
-                        throw new CancellationException("indexing was cancelled");
-                    }
-                    builder.add(rowGroup, table);
+                if (cancelled.getAsBoolean()) {
+                    throw new CancellationException("indexing was cancelled");
                 }
+                IndexPart.addRowGroup(builders, rowGroup, block.table(rowGroup), writer);
             }
             for (IndexPart.Builder builder : builders) {
                 builder.write(writer);

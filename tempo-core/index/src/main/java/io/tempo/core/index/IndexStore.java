@@ -9,6 +9,7 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexVersionException;
 import io.tempo.core.index.file.Weighed;
+import io.tempo.core.index.flat.FlatTablePart;
 import io.tempo.core.index.search.Omissions;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
@@ -63,8 +64,8 @@ public final class IndexStore {
     private static final Duration CATALOG_LIFETIME = Duration.ofSeconds(15);
     private static final int CONCURRENT_READS = 16;
 
-    /** The index of a smaller block was never cut for lack of memory. */
-    private static final long LEAST_CUT_BLOCK_BYTES = 8 << 20;
+    /** An older index of a smaller block is whole, and a scan of that block is short. */
+    private static final long LEAST_REINDEXED_BYTES = 8 << 20;
 
     private final BlockStore blocks;
     private final ObjectStore objects;
@@ -261,7 +262,7 @@ public final class IndexStore {
                                                         object.key(),
                                                         object.size(),
                                                         List.of(block))));
-            } else if (object.size() >= LEAST_CUT_BLOCK_BYTES) {
+            } else if (object.size() >= LEAST_REINDEXED_BYTES) {
                 BlockStore.blockOf(object.key()).ifPresent(large::add);
             }
         }
@@ -284,7 +285,7 @@ public final class IndexStore {
     private IndexEntry checked(IndexEntry index) {
         try {
             return new IndexEntry(
-                    index.key(), index.size(), index.blocks(), Omissions.isCut(open(index)));
+                    index.key(), index.size(), index.blocks(), !FlatTablePart.isIn(open(index)));
         } catch (IOException e) {
             log.debug("{} is checked at the next survey: {}", index.key(), e.getMessage());
             return index;

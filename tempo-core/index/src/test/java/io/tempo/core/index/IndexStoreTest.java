@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Test;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.time.LocalDate;
 import java.util.Base64;
 import java.util.BitSet;
@@ -168,7 +170,10 @@ final class IndexStoreTest {
         objects.put(cutKey, new byte[40]);
         String flippedKey = index(members[2]).key();
         byte[] flipped = objects.get(flippedKey);
-        flipped[3] ^= 1;
+        // The last byte before the head: day files do not read the flat tables, which come first.
+        int headBytes =
+                ByteBuffer.wrap(flipped).order(ByteOrder.LITTLE_ENDIAN).getInt(flipped.length - 16);
+        flipped[flipped.length - 16 - headBytes - 1] ^= 1;
         objects.put(flippedKey, flipped);
         index(members[3]);
         members[3] = block(3, 20);

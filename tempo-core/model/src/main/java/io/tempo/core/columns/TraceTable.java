@@ -134,6 +134,11 @@ public interface TraceTable {
         return numbers(NumberField.SPAN_START);
     }
 
+    /** Whether each span counts as a trace of its own, so that a trace's id may occur many times. */
+    default boolean isFlat() {
+        return false;
+    }
+
     /** Whether each read is a request to object storage, so that {@link #readAhead} pays. */
     default boolean isRemote() {
         return false;
@@ -278,6 +283,11 @@ public interface TraceTable {
             long[] values,
             ByteStrings strings,
             long[] elements) {
+
+        /** No owner has the key. */
+        public static final AttributeEntries NONE =
+                new AttributeEntries(
+                        0, new int[0], new byte[0], new long[0], ByteStrings.EMPTY, new long[0]);
 
         /** The rows of a column that have a value. */
         public static AttributeEntries of(AttributeColumn column) {

@@ -89,6 +89,11 @@ public final class TestSpans {
         return this;
     }
 
+    public TestSpans traceState(String state) {
+        builder.spanTraceState(text(state));
+        return this;
+    }
+
     public TestSpans kind(int kind) {
         builder.spanKind(kind);
         return this;

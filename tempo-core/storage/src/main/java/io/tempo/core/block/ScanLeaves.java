@@ -78,7 +78,8 @@ final class ScanLeaves {
                     ahead.add(schema.linkTraceId, schema.linkSpanId, schema.spanLinks);
             case StringField field -> ahead.addRequired(leaf(schema, field));
             case TableColumn.Derived.STRUCTURE -> ahead.addStructure();
-            case TableColumn.Derived.TRACE_IDS -> ahead.add(schema.traceId);
+            case TableColumn.Derived.TRACE_IDS ->
+                    ahead.add(rows.keptTraceIds() == null ? schema.traceId : -1);
             case TableColumn.Derived.SERVICE_STATS ->
                     ahead.add(
                             schema.serviceStatsName,

@@ -348,13 +348,15 @@ final class TableAttributes {
      */
     private void addOwn(int leaf, byte[] taken, AttributeCollector column) throws IOException {
         int owners = ownerCount.getAsInt();
-        boolean scalars =
-                column.isEmpty() && column.canTake() && rows.hasOneEntryEach(leaf, owners);
-        LeafData data = scalars ? rows.readDefined(leaf) : rows.read(leaf);
+        boolean isFirst = column.isEmpty() && column.canTake();
+        LeafData data =
+                isFirst && rows.hasOneEntryEach(leaf, owners)
+                        ? rows.readDefined(leaf)
+                        : rows.read(leaf);
         if (data.valueCount() == 0) {
             return;
         }
-        if (scalars) {
+        if (isFirst && data.entries() == owners) {
             if (data.ids() != null) {
                 column.take(data.strings());
             }

@@ -1,10 +1,6 @@
 package io.tempo.core.index.file;
 
-import com.github.luben.zstd.Zstd;
-import com.github.luben.zstd.ZstdException;
-
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.index.file.IndexHead.Page;
 import io.tempo.core.parquet.RangeReader;
 
 import java.io.EOFException;
@@ -199,9 +195,6 @@ public final class IndexFile implements Weighed {
         return head.parts().get(part).get(page).length();
     }
 
-    /** A page as it is in the file; its checksum is right. */
-    private record StoredPage(ByteBuffer bytes, int rawLength) {}
-
     private List<StoredPage> stored(String part, int from, int to) throws IOException {
         if (from >= to) {
             return List.of();
@@ -209,15 +202,25 @@ public final class IndexFile implements Weighed {
         if (from < 0 || to > pageCount(part)) {
             throw damaged(part, to - 1, "the part has " + pageCount(part) + " pages");
         }
-        List<Page> pages = head.parts().get(part).subList(from, to);
-        long start = pages.stream().mapToLong(Page::offset).min().orElseThrow();
-        long end = pages.stream().mapToLong(Page::end).max().orElseThrow();
+        return fetch(part, head.parts().get(part).subList(from, to));
+    }
+
+    /**
+     * Reads one or more pages of a part, and all between them, with one read; checks their
+     * checksums.
+     */
+    public List<StoredPage> fetch(String part, List<IndexPage> pages) throws IOException {
+        long start = pages.stream().mapToLong(IndexPage::offset).min().orElseThrow();
+        long end = pages.stream().mapToLong(IndexPage::end).max().orElseThrow();
         ByteBuffer bytes = range(start, Math.toIntExact(end - start));
         List<StoredPage> checked = new ArrayList<>(pages.size());
-        for (Page page : pages) {
+        for (IndexPage page : pages) {
             ByteBuffer stored = bytes.slice((int) (page.offset() - start), page.length());
             if (IndexHead.checksum(stored) != page.checksum()) {
-                throw damaged(part, from + checked.size(), "the checksum is wrong");
+                throw new DamagedIndexException(
+                        key,
+                        "page of %s at offset %d: the checksum is wrong"
+                                .formatted(part, page.offset()));
             }
             checked.add(new StoredPage(stored, page.rawLength()));
         }
@@ -284,27 +287,10 @@ public final class IndexFile implements Weighed {
     }
 
     private ByteBuffer content(String part, int number, StoredPage page) throws IOException {
-        ByteBuffer stored = page.bytes;
-        byte[] content = new byte[page.rawLength()];
-        if (page.rawLength() == stored.limit()) {
-            stored.get(content);
-        } else {
-            try {
-                long length =
-                        Zstd.decompressByteArray(
-                                content,
-                                0,
-                                content.length,
-                                stored.array(),
-                                stored.arrayOffset(),
-                                stored.limit());
-                if (length != content.length) {
-                    throw damaged(part, number, "it decompresses to " + length + " bytes");
-                }
-            } catch (ZstdException e) {
-                throw damaged(part, number, e.getMessage());
-            }
+        try {
+            return ByteBuffer.wrap(page.content()).order(ByteOrder.LITTLE_ENDIAN);
+        } catch (IOException e) {
+            throw damaged(part, number, e.getMessage());
         }
-        return ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
     }
 }

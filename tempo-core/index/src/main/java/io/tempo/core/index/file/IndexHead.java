@@ -15,7 +15,7 @@ import java.util.zip.CRC32C;
  *
  * @param parts the pages of each part, in the order of their numbers
  */
-record IndexHead(List<Member> members, Map<String, List<Page>> parts) {
+record IndexHead(List<Member> members, Map<String, List<IndexPage>> parts) {
     /** The last bytes of a file: length and checksum of the head, version, magic number. */
     static final int TRAILER_BYTES = 4 * Integer.BYTES;
 
@@ -26,19 +26,6 @@ record IndexHead(List<Member> members, Map<String, List<Page>> parts) {
 
     /** The most bytes of a page or a head, stored or decompressed. */
     static final int MAX_PAGE_BYTES = 1 << 26;
-
-    /**
-     * Where a page is.
-     *
-     * @param length bytes in the file
-     * @param rawLength bytes of its content; greater than {@code length} if it is compressed
-     * @param checksum CRC-32C of the bytes in the file
-     */
-    record Page(long offset, int length, int rawLength, int checksum) {
-        long end() {
-            return offset + length;
-        }
-    }
 
     static int checksum(ByteBuffer bytes) {
         CRC32C crc = new CRC32C();
@@ -62,11 +49,8 @@ record IndexHead(List<Member> members, Map<String, List<Page>> parts) {
                     out.writeText(name);
                     out.writeVarint(pages.size());
                     long end = 0;
-                    for (Page page : pages) {
-                        out.writeZigzag(page.offset - end);
-                        out.writeVarint(page.length);
-                        out.writeVarint(page.rawLength - page.length);
-                        out.writeInt(page.checksum);
+                    for (IndexPage page : pages) {
+                        page.write(out, end);
                         end = page.end();
                     }
                 });
@@ -97,25 +81,19 @@ record IndexHead(List<Member> members, Map<String, List<Page>> parts) {
             members.add(member);
             first = member.endRowGroup();
         }
-        Map<String, List<Page>> parts = new LinkedHashMap<>();
+        Map<String, List<IndexPage>> parts = new LinkedHashMap<>();
         for (int count = in.readCount(); count > 0; count--) {
             parts.put(in.readText(), decodePages(in, pagesEnd));
         }
         return new IndexHead(List.copyOf(members), parts);
     }
 
-    private static List<Page> decodePages(PageInput in, long pagesEnd) throws IOException {
-        List<Page> pages = new ArrayList<>();
+    private static List<IndexPage> decodePages(PageInput in, long pagesEnd) throws IOException {
+        List<IndexPage> pages = new ArrayList<>();
         long end = 0;
         for (int count = in.readCount(); count > 0; count--) {
-            long offset = end + in.readZigzag();
-            int length = in.readVarint(MAX_PAGE_BYTES);
-            int rawLength = length + in.readVarint(MAX_PAGE_BYTES - length);
-            if (offset < 0 || offset > pagesEnd - length) {
-                throw new IOException("a page at offset " + offset + " is outside of the file");
-            }
-            pages.add(new Page(offset, length, rawLength, in.readInt()));
-            end = offset + length;
+            pages.add(IndexPage.read(in, end, pagesEnd));
+            end = pages.getLast().end();
         }
         return pages;
     }

@@ -2,10 +2,12 @@ package io.tempo.core.index.file;
 
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.model.AttributeScope;
 
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * One kind of content of index files: how it is made from a block, and merged for a day. A part
@@ -27,10 +29,39 @@ public interface IndexPart {
      */
     void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes) throws IOException;
 
+    /** Passes a row group to builders. Each attribute is decoded once, and released afterwards. */
+    static void addRowGroup(List<Builder> builders, int rowGroup, TraceTable table, IndexWriter out)
+            throws IOException {
+        for (Builder builder : builders) {
+            builder.add(rowGroup, table);
+        }
+        table.releaseIntrinsics();
+        for (AttributeScope scope : AttributeScope.values()) {
+            for (String key : table.attributeKeys(scope)) {
+                TraceTable.AttributeEntries entries =
+                        Objects.requireNonNullElse(
+                                table.attributeEntries(scope, key),
+                                TraceTable.AttributeEntries.NONE);
+                builders.forEach(builder -> builder.addAttribute(scope, key, entries));
+            }
+            table.releaseAttributes(scope);
+        }
+        for (Builder builder : builders) {
+            builder.endRowGroup(out);
+        }
+    }
+
     /** The part of one block in the making. For one thread. */
     interface Builder extends Closeable {
-        /** Adds a row group. They come in order, and all builders share the table. */
+        /** Begins a row group. They come in order, and all builders share the table. */
         void add(int rowGroup, TraceTable table) throws IOException;
+
+        /** Adds an attribute of that row group. The entries are valid only during the call. */
+        default void addAttribute(
+                AttributeScope scope, String key, TraceTable.AttributeEntries entries) {}
+
+        /** Ends that row group. */
+        default void endRowGroup(IndexWriter out) throws IOException {}
 
         /** Writes the pages; none if the part is left out. */
         void write(IndexWriter out) throws IOException;

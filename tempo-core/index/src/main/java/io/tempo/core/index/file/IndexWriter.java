@@ -1,10 +1,6 @@
 package io.tempo.core.index.file;
 
-import com.github.luben.zstd.Zstd;
-import com.google.protobuf.ByteString;
-
 import io.tempo.core.index.file.IndexFile.Member;
-import io.tempo.core.index.file.IndexHead.Page;
 
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -22,15 +18,14 @@ import java.util.function.BooleanSupplier;
  * from 0 in the order in which they are added. Not thread-safe.
  */
 public final class IndexWriter {
-    private static final int ZSTD_LEVEL = 3;
 
     private final OutputStream out;
     private final BooleanSupplier cancelled;
-    private final Map<String, List<Page>> parts = new LinkedHashMap<>();
+    private final Map<String, List<IndexPage>> parts = new LinkedHashMap<>();
     private final List<HeldPage> held = new ArrayList<>();
     private long size;
 
-    private record HeldPage(String part, int number, ByteString content) {}
+    private record HeldPage(String part, int number, StoredPage stored) {}
 
     public IndexWriter(OutputStream out, BooleanSupplier cancelled) {
         this.out = new BufferedOutputStream(out, 1 << 16);
@@ -45,12 +40,12 @@ public final class IndexWriter {
      * @throws CancellationException if the work was cancelled
      */
     public int page(String part, byte[] content) throws IOException {
-        return add(part, write(compressed(content), content.length));
+        return add(part, append(StoredPage.of(content)));
     }
 
     /** As {@link #page}, for content that does not compress. */
     public int rawPage(String part, byte[] content) throws IOException {
-        return add(part, write(content, content.length));
+        return add(part, append(StoredPage.raw(content)));
     }
 
     /**
@@ -59,15 +54,14 @@ public final class IndexWriter {
      */
     public int headPage(String part, byte[] content) {
         int number = add(part, null);
-        held.add(new HeldPage(part, number, ByteString.copyFrom(content)));
+        held.add(new HeldPage(part, number, StoredPage.of(content)));
         return number;
     }
 
     /** Writes the head and flushes; returns the size of the file. */
     public long finish(List<Member> members) throws IOException {
         for (HeldPage page : held) {
-            byte[] content = page.content.toByteArray();
-            parts.get(page.part).set(page.number, write(compressed(content), content.length));
+            parts.get(page.part).set(page.number, append(page.stored));
         }
         byte[] head = new IndexHead(members, parts).encode();
         out.write(head);
@@ -75,18 +69,15 @@ public final class IndexWriter {
         return size + head.length;
     }
 
-    private int add(String part, Page page) {
-        List<Page> pages = parts.computeIfAbsent(part, _ -> new ArrayList<>());
+    private int add(String part, IndexPage page) {
+        List<IndexPage> pages = parts.computeIfAbsent(part, _ -> new ArrayList<>());
         pages.add(page);
         return pages.size() - 1;
     }
 
-    private static byte[] compressed(byte[] content) {
-        byte[] compressed = Zstd.compress(content, ZSTD_LEVEL);
-        return compressed.length < content.length ? compressed : content;
-    }
-
-    private Page write(byte[] stored, int rawLength) throws IOException {
+    /** Writes a page that the head does not list: another page has to say where it is. */
+    public IndexPage append(StoredPage stored) throws IOException {
+        int rawLength = stored.rawLength();
         if (cancelled.getAsBoolean()) {
             throw new CancellationException("indexing was cancelled");
         }
@@ -95,14 +86,11 @@ public final class IndexWriter {
                     "an index page has %d bytes, expected at most %d"
                             .formatted(rawLength, IndexHead.MAX_PAGE_BYTES));
         }
-        Page page =
-                new Page(
-                        size,
-                        stored.length,
-                        rawLength,
-                        IndexHead.checksum(ByteBuffer.wrap(stored)));
-        out.write(stored);
-        size += stored.length;
+        IndexPage page =
+                new IndexPage(size, stored.length(), rawLength, IndexHead.checksum(stored.bytes()));
+        ByteBuffer bytes = stored.bytes();
+        out.write(bytes.array(), bytes.arrayOffset(), stored.length());
+        size += stored.length();
         return page;
     }
 }

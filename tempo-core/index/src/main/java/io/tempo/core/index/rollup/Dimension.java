@@ -26,7 +26,7 @@ record Dimension(Type type, FieldExpression expression, String text) {
         TEXT,
         /** An attribute with an integer from 0 to 2^31 - 1, stored plus one; 0 for none. */
         INTEGER,
-        /** A field with OTLP's number. */
+        /** The kind or the status of a span, stored as its enum value in OTLP. */
         CODE,
         /** 1 if the span meets a condition, else 0. */
         CONDITION,

@@ -8,6 +8,7 @@ import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.rows.RowTable;
 import io.tempo.core.model.ValueType;
 
 import java.io.IOException;
@@ -40,9 +41,9 @@ final class Groups {
         }
     }
 
-    /** Whether the groups are told apart by the first so many dimensions of the view. */
-    boolean hasDimensions(int count) {
-        return values.length >= count;
+    /** Version 0.4 left out the names of spans where they were too many. */
+    boolean hasAllDimensions() {
+        return values.length == view.dimensions.size();
     }
 
     /** The first group of a tier; after the last tier, the number of groups. */

@@ -2,6 +2,7 @@ package io.tempo.core.index.rollup;
 
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.rows.Filters;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.TableEvaluation;
 import io.tempo.core.traceql.metrics.ExemplarSlots;
@@ -47,7 +48,7 @@ final class Reading {
     static Optional<Reading> plan(
             ViewQuery query, TimeAxis axis, IndexFile file, int member, Directory directory) {
         Groups groups = directory.views().get(query.view());
-        if (groups == null || !groups.hasDimensions(query.dimensions())) {
+        if (groups == null || !groups.hasAllDimensions()) {
             return Optional.empty();
         }
         Reading reading = new Reading(query, axis, directory.timeline(), groups);

@@ -7,15 +7,14 @@ import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.file.PageOutput;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Builds the rollup of one block. What does not fit is left out: a view with too many groups, the
- * names of spans if these make them too many, and sections beyond the size budget. For one thread.
+ * Builds the rollup of one block. What does not fit is left out: a view with too many groups, and
+ * sections beyond the size budget. For one thread.
  */
 final class RollupBuilder implements IndexPart.Builder {
 
@@ -38,31 +37,23 @@ final class RollupBuilder implements IndexPart.Builder {
     /** A layer is stored beside a finer one only if it is this many times smaller. */
     private static final int LEAST_GAIN = 3;
 
-    private final BlockReader block;
     private final long maxBytes;
-    private final int maxGroups;
-    private final long tierBytes;
-    private final Counts.Coarsener coarsener = new Counts.Coarsener();
     private final Timeline.Builder timeline = new Timeline.Builder();
     private final Map<View, ViewBuilder> views = new EnumMap<>(View.class);
     private Map<Section, byte[]> kept = Map.of();
     private boolean leftOut;
 
     RollupBuilder(BlockReader block, long memoryBytes) {
-        this.block = block;
         this.maxBytes = LEAST_BYTES + (long) (block.meta().size() * SHARE_OF_BLOCK);
         long affordable =
                 Math.min(
                         block.meta().size() / BLOCK_BYTES_PER_GROUP, memoryBytes / 4 / GROUP_BYTES);
-        this.maxGroups = Math.clamp(affordable, LEAST_GROUPS, MAX_GROUPS);
-        this.tierBytes = Math.min(MAX_TIER_BYTES, memoryBytes / MEMORY_SHARES);
+        Counts.Coarsener coarsener = new Counts.Coarsener();
+        int maxGroups = Math.clamp(affordable, LEAST_GROUPS, MAX_GROUPS);
+        long tierBytes = Math.min(MAX_TIER_BYTES, memoryBytes / MEMORY_SHARES);
         for (View view : View.values()) {
-            views.put(view, builder(view, view.dimensions.size()));
+            views.put(view, new ViewBuilder(view, maxGroups, tierBytes, coarsener));
         }
-    }
-
-    private ViewBuilder builder(View view, int dimensions) {
-        return new ViewBuilder(view, dimensions, maxGroups, tierBytes, coarsener);
     }
 
     @Override
@@ -79,9 +70,6 @@ final class RollupBuilder implements IndexPart.Builder {
     public void write(IndexWriter out) throws IOException {
         if (leftOut) {
             return;
-        }
-        if (!views.containsKey(View.OPERATIONS)) {
-            addOperationsWithoutNames();
         }
         PageOutput directory = new PageOutput();
         timeline.write(directory);
@@ -100,21 +88,6 @@ final class RollupBuilder implements IndexPart.Builder {
             out.page(RollupPart.SECTIONS, kept.getOrDefault(section, new byte[0]));
         }
         out.headPage(RollupPart.DIRECTORIES, directory.toByteArray());
-    }
-
-    /** Reads the block again; that is needed only where names contain ids. */
-    private void addOperationsWithoutNames() throws IOException {
-        ViewBuilder builder = builder(View.OPERATIONS, View.OPERATIONS.dimensions.size() - 1);
-        try {
-            for (int rowGroup = 0; rowGroup < block.rowGroupCount(); rowGroup++) {
-                if (!builder.add(block.table(rowGroup))) {
-                    return;
-                }
-            }
-        } catch (UncheckedIOException e) {
-            throw e.getCause();
-        }
-        views.put(View.OPERATIONS, builder);
     }
 
     /** Keeps the pages that fit the budget, without those that others make unnecessary. */

@@ -63,7 +63,6 @@ enum View {
 
     final Intrinsic measure;
 
-    /** {@link Dimension#NAME} is the last: it is left out of a block with too many names. */
     final List<Dimension> dimensions;
 
     final List<FieldExpression> conditions;

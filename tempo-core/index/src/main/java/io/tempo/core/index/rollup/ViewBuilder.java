@@ -4,6 +4,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.rows.Filters;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.traceql.FieldExpression;
@@ -60,13 +61,11 @@ final class ViewBuilder {
     /**
      * No spans yet.
      *
-     * @param dimensions how many of the view's are used
      * @param tierBytes memory for each of a tier's buffer, layers and exemplars
      */
-    ViewBuilder(
-            View view, int dimensions, int maxGroups, long tierBytes, Counts.Coarsener coarsener) {
+    ViewBuilder(View view, int maxGroups, long tierBytes, Counts.Coarsener coarsener) {
         this.view = view;
-        this.dimensions = view.dimensions.subList(0, dimensions);
+        this.dimensions = view.dimensions;
         this.maxGroups = maxGroups;
         for (int tier = 0; tier < view.tiers(); tier++) {
             tiers.add(

@@ -1,5 +1,6 @@
 package io.tempo.core.index.rollup;
 
+import io.tempo.core.index.rows.Filters;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.BinaryOperation;
@@ -32,14 +33,12 @@ import java.util.Optional;
 /**
  * One function of a query, translated to the groups of a view. Immutable.
  *
- * @param dimensions how many of the view's it needs
  * @param filter selects rows of {@link Groups#table()}
  * @param by fields of these rows
  * @param precision that it needs of counts; empty if it needs {@link Totals} instead
  */
 record ViewQuery(
         View view,
-        int dimensions,
         QueryPlan filter,
         List<Field> by,
         Optional<Precision> precision,
@@ -76,7 +75,6 @@ record ViewQuery(
         private final List<String> required;
         private final List<String> unmet;
         private boolean covered = true;
-        private int dimensions;
 
         Translation(View view) {
             this.view = view;
@@ -98,13 +96,7 @@ record ViewQuery(
             List<Field> by = function.by().stream().map(this::field).toList();
             return covered && unmet.isEmpty()
                     ? Optional.of(
-                            new ViewQuery(
-                                    view,
-                                    dimensions,
-                                    Filters.plan(conditions),
-                                    by,
-                                    precision,
-                                    exemplars))
+                            new ViewQuery(view, Filters.plan(conditions), by, precision, exemplars))
                     : Optional.empty();
         }
 
@@ -207,14 +199,9 @@ record ViewQuery(
         }
 
         private Optional<Dimension> use(Dimension.Type type, FieldExpression expression) {
-            for (int d = 0; d < view.dimensions.size(); d++) {
-                Dimension dimension = view.dimensions.get(d);
-                if (dimension.type() == type && dimension.text().equals(expression.text())) {
-                    dimensions = Math.max(dimensions, d + 1);
-                    return Optional.of(dimension);
-                }
-            }
-            return Optional.empty();
+            return view.dimensions.stream()
+                    .filter(one -> one.type() == type && one.text().equals(expression.text()))
+                    .findFirst();
         }
 
         private static Attribute column(Dimension dimension, Position at) {

@@ -44,6 +44,9 @@ public sealed interface Condition {
      */
     record HasNeedle(Static value) implements Condition {}
 
+    /** The trace state of a span has a sampling threshold above zero. */
+    record HasThreshold() implements Condition {}
+
     /** There are spans of this trace. */
     record HasTrace(TraceId id) implements Condition {}
 }

@@ -49,6 +49,8 @@ final class ConditionMatcher {
                 kept.or(RowGroups.both(among, presence(exists.field()).present()));
                 yield kept;
             }
+            case Condition.HasThreshold _ ->
+                    RowGroups.without(among, presence(FieldNames.UNSAMPLED).present());
             case Comparison comparison -> compare(comparison, among);
             case Condition.HasNeedle needle -> byNeedles(hash(needle.value()), among, among);
             case Condition.HasWords words -> WordMatcher.matching(file, words.words(), among);
@@ -77,7 +79,7 @@ final class ConditionMatcher {
                 yield comparison.operator() == Operator.EQUAL
                         && field.present().equals(field.unlisted());
             }
-            case Condition.HasWords _ -> false;
+            case Condition.HasWords _, Condition.HasThreshold _ -> false;
             case Condition.HasTrace _, Condition.HasNeedle _ -> true;
         };
     }

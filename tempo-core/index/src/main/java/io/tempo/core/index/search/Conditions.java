@@ -101,6 +101,18 @@ public final class Conditions {
         return Optional.of(anyOf(needles));
     }
 
+    /** Whether the evaluation of a pipeline can end with an error. */
+    public static boolean canFail(Pipeline pipeline) {
+        Conditions conditions = new Conditions();
+        for (Stage stage : pipeline.stages()) {
+            if (!(stage instanceof SpansetExpression spanset)) {
+                return true;
+            }
+            conditions.ofSpanset(spanset);
+        }
+        return conditions.mayFail;
+    }
+
     public static Condition allOf(List<Condition> operands) {
         List<Condition> flat = new ArrayList<>();
         for (Condition operand : operands) {

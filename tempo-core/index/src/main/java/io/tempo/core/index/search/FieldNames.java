@@ -43,6 +43,12 @@ final class FieldNames {
                             Intrinsic.DURATION, NumberField.SPAN_DURATION,
                             Intrinsic.TRACE_DURATION, NumberField.TRACE_DURATION));
 
+    /**
+     * A field without values. It marks row groups without sampling thresholds, so older files mark
+     * none.
+     */
+    static final String UNSAMPLED = "unsampled";
+
     private FieldNames() {}
 
     /** What the names of a scope's attributes begin with. */

@@ -9,6 +9,7 @@ import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.search.FieldCollector.Hashed;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.TraceState;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.traceql.Intrinsic;
 
@@ -16,7 +17,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
 
 /**
  * Makes the summary and the needles of a block in one pass over its columns. It reads them through
@@ -51,6 +55,13 @@ final class ValuesBuilder implements IndexPart.Builder {
     private final List<NeedleRun> runs = new ArrayList<>();
     private long needleCount;
 
+    // Of the current row group.
+    private final List<Hashed> fields = new ArrayList<>();
+    private final Map<AttributeScope, OwnerStripes> ownerStripes =
+            new EnumMap<>(AttributeScope.class);
+    private int rowGroup;
+    private TraceTable table;
+
     /** Whether the current row group is divided into stripes. */
     private boolean isStriped;
 
@@ -68,6 +79,8 @@ final class ValuesBuilder implements IndexPart.Builder {
 
     @Override
     public void add(int rowGroup, TraceTable table) throws IOException {
+        this.rowGroup = rowGroup;
+        this.table = table;
         boolean isRegular = hasSpansEverywhere(table);
         isStriped = isRegular && table.spanCount() >= minStripedSpans;
         Coverage coverage = summary.coverage();
@@ -76,18 +89,37 @@ final class ValuesBuilder implements IndexPart.Builder {
         coverage.striped().set(rowGroup, isStriped);
 
         ofFields.clear();
-        List<Hashed> fields = new ArrayList<>();
-        addIntrinsics(rowGroup, table, fields);
-        table.releaseIntrinsics();
-        for (AttributeScope scope : AttributeScope.values()) {
-            addAttributes(rowGroup, table, scope, fields);
-            table.releaseAttributes(scope);
+        fields.clear();
+        ownerStripes.clear();
+        addIntrinsics();
+        ByteStrings states = table.strings(TraceTable.StringField.SPAN_TRACE_STATE).strings();
+        if (IntStream.range(0, states.size())
+                .mapToObj(states::get)
+                .noneMatch(state -> TraceState.threshold(state, 0, state.length) > 0)) {
+            collector.begin(rowGroup, ByteStrings.EMPTY, OwnerStripes.none());
+            collector.end(FieldNames.UNSAMPLED, summary);
         }
+    }
+
+    @Override
+    public void addAttribute(AttributeScope scope, String key, AttributeEntries entries) {
+        OwnerStripes stripes =
+                ownerStripes.computeIfAbsent(
+                        scope,
+                        _ -> isStriped ? OwnerStripes.of(table, scope) : OwnerStripes.none());
+        collector.begin(rowGroup, entries.strings(), stripes);
+        collector.addAll(entries);
+        fields.add(collector.end(FieldNames.prefix(scope) + key, summary));
+    }
+
+    @Override
+    public void endRowGroup(IndexWriter out) throws IOException {
+        Coverage coverage = summary.coverage();
 
         long share =
                 block.meta().size() * table.traceCount() / Math.max(1, block.meta().totalObjects());
         long allowed = Math.max(MIN_NEEDLES, share / DATA_BYTES_PER_NEEDLE);
-        coverage.values().set(rowGroup, keepWithin(allowed - table.traceCount(), fields, rowGroup));
+        coverage.values().set(rowGroup, keepWithin(allowed - table.traceCount()));
         coverage.traceIds().set(rowGroup);
         OwnerStripes stripes = stripes(table, Intrinsic.TRACE_ID);
         for (int trace = 0; trace < table.traceCount(); trace++) {
@@ -95,9 +127,10 @@ final class ValuesBuilder implements IndexPart.Builder {
             needles.add(Needles.of(hash, rowGroup, stripes.stripeOf(trace)));
         }
         addRun();
+        table = null;
     }
 
-    private void addIntrinsics(int rowGroup, TraceTable table, List<Hashed> fields) {
+    private void addIntrinsics() {
         FieldNames.TEXTS.forEach(
                 (intrinsic, field) -> {
                     StringColumn column = table.strings(field);
@@ -138,21 +171,6 @@ final class ValuesBuilder implements IndexPart.Builder {
         };
     }
 
-    private void addAttributes(
-            int rowGroup, TraceTable table, AttributeScope scope, List<Hashed> fields) {
-        String prefix = FieldNames.prefix(scope);
-        OwnerStripes stripes = isStriped ? OwnerStripes.of(table, scope) : OwnerStripes.none();
-        for (String key : table.attributeKeys(scope)) {
-            AttributeEntries entries = table.attributeEntries(scope, key);
-            collector.begin(
-                    rowGroup, entries == null ? ByteStrings.EMPTY : entries.strings(), stripes);
-            if (entries != null) {
-                collector.addAll(entries);
-            }
-            fields.add(collector.end(prefix + key, summary));
-        }
-    }
-
     /** Blocks of other writers may have traces, resources or scopes without spans. */
     private static boolean hasSpansEverywhere(TraceTable table) {
         int[] start = table.traceSpanStart();
@@ -179,7 +197,7 @@ final class ValuesBuilder implements IndexPart.Builder {
      *
      * @return whether all stayed
      */
-    private boolean keepWithin(long allowed, List<Hashed> fields, int rowGroup) throws IOException {
+    private boolean keepWithin(long allowed) throws IOException {
         long few = allowed / 20;
         boolean all = true;
         long left = allowed;

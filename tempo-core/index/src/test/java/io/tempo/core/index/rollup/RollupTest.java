@@ -122,12 +122,17 @@ class RollupTest {
     }
 
     @Test
-    void namesWithIdsAreLeftOutAndServicesStay() throws IOException {
+    void aViewWithTooManyGroupsIsLeftOutAndOthersStay() throws IOException {
         IndexFile file = index(traces(3000, t -> "GET /orders/" + t).columns());
         TimeAxis axis = TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, HOUR);
 
         assertThat(blocks.compare(file, "{ } | rate() by (name)", axis)).isZero();
-        assertThat(blocks.compare(file, "{ } | rate() by (resource.service.name)", axis)).isOne();
+        assertThat(
+                        blocks.compare(
+                                file,
+                                "{ " + ONE_PER_TRACE + " } | rate() with (exemplars=false)",
+                                axis))
+                .isOne();
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.index.file.IndexCache;
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
@@ -126,9 +127,9 @@ final class StripesProperties {
                                 });
         BlockReader block = new BlockStore(objects, 0, 0, new ColumnCache(1 << 24)).open(meta);
         ValuesBuilder builder = new ValuesBuilder(block, MEMORY, 1);
-        builder.add(0, block.table(0));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         IndexWriter writer = new IndexWriter(bytes, () -> false);
+        IndexPart.addRowGroup(List.of(builder), 0, block.table(0), writer);
         builder.write(writer);
         writer.finish(List.of(member(0)));
         return open(bytes);

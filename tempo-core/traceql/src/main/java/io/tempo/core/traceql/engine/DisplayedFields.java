@@ -26,6 +26,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Which fields of matching spans a query's answer shows (specification 5.7): those that the query
@@ -58,6 +59,7 @@ final class DisplayedFields {
     private final Map<Field, List<FieldTest.Comparison>> comparisons = new LinkedHashMap<>();
     private final Set<Field> entirely = new HashSet<>();
     private final Set<SearchWords> words = new LinkedHashSet<>();
+    private final List<Field> testedForAbsence = new ArrayList<>();
     private boolean names;
 
     private DisplayedFields(CompiledRegexes regexes) {
@@ -78,6 +80,11 @@ final class DisplayedFields {
     /** The fields that are mentioned, in the order of the query. */
     List<Field> mentioned() {
         return List.copyOf(comparisons.keySet());
+    }
+
+    /** Those, and the fields that are only compared with {@code nil}. */
+    List<Field> read() {
+        return Stream.concat(mentioned().stream(), testedForAbsence.stream()).toList();
     }
 
     /** The arguments of {@code words()}; a span shows the field in which it has them. */
@@ -166,7 +173,9 @@ final class DisplayedFields {
             case UnaryOperation unary -> visit(unary.operand());
             case Exists exists -> visit(exists.operand());
             case NotExists not -> {
-                if (!(not.operand() instanceof Field)) {
+                if (not.operand() instanceof Field field) {
+                    testedForAbsence.add(field);
+                } else {
                     visit(not.operand());
                 }
             }

@@ -97,7 +97,12 @@ public final class QueryPlan {
         return pipeline;
     }
 
-    /** The fields that the query reads, in the order that it mentions them. */
+    /** As {@link #fields}, and those that it only compares with {@code nil}. */
+    public List<FieldExpression.Field> fieldsRead() {
+        return displayed.read();
+    }
+
+    /** The fields that the query shows, in the order that it mentions them. */
     public List<FieldExpression.Field> fields() {
         return displayed.mentioned();
     }

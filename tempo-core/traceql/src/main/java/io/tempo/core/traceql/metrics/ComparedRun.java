@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.metrics;
 
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.model.AttributeScope;
@@ -7,14 +8,20 @@ import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.Intrinsic;
+import io.tempo.core.traceql.MetricsFunction;
+import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Scope;
 import io.tempo.core.traceql.StaticType;
+import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.EntryKeys;
+import io.tempo.core.traceql.engine.PlanColumns;
+import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SpanKeys;
 import io.tempo.core.traceql.engine.TableEvaluation;
 import io.tempo.core.traceql.engine.Value;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -84,6 +91,25 @@ final class ComparedRun {
         this.intervals = window.count();
         this.cancelled = cancelled;
         this.keyed = new KeyedCells(window.width(), result.memory());
+    }
+
+    /** The columns that a comparison reads of the spans found. */
+    static List<TableColumn> columns(MetricsFunction.Compare function) {
+        List<TableColumn> columns =
+                new ArrayList<>(
+                        List.of(
+                                TraceTable.NumberField.SPAN_START,
+                                new TableColumn.AllAttributes(AttributeScope.RESOURCE),
+                                new TableColumn.AllAttributes(AttributeScope.INSTRUMENTATION),
+                                new TableColumn.AllAttributes(AttributeScope.SPAN)));
+        for (Intrinsic intrinsic : INTRINSICS) {
+            columns.addAll(PlanColumns.of(new IntrinsicField(intrinsic, Position.NONE)));
+        }
+        Pipeline selection = new Pipeline(List.of(function.filter()), Position.NONE);
+        for (Field field : QueryPlan.of(selection, Dialect.REFERENCE).fields()) {
+            columns.addAll(PlanColumns.of(field));
+        }
+        return columns;
     }
 
     void evaluate() {

@@ -25,6 +25,7 @@ import java.util.function.BooleanSupplier;
 final class GroupedRun {
 
     private static final String TRACE_ID = "trace:id";
+    private static final int FLAT_OFFERS_PER_SLOT = 8;
 
     private final MetricsUnit unit;
     private final MetricsFunction.OverTime function;
@@ -140,6 +141,10 @@ final class GroupedRun {
                                         traceId, keys.get(group[0]), exponent(one), exemplar));
                     }
                 };
+        if (table.isFlat()) {
+            offerEvenly(exemplars.slots(), offer);
+            return;
+        }
         if (exemplars.slots().isAligned()) {
             offerWinners(exemplars.slots(), starts, offer);
             return;
@@ -155,6 +160,17 @@ final class GroupedRun {
 
     private interface Offer {
         void accept(TraceId traceId, int span);
+    }
+
+    /** Ranking every span of a flat table would cost more than counting it. */
+    private void offerEvenly(ExemplarSlots slots, Offer offer) {
+        int stride = 1 + counted.count() / (FLAT_OFFERS_PER_SLOT * slots.count());
+        int end = counted.size();
+        for (int span = counted.next(0, end); span < end; span = counted.next(span + stride, end)) {
+            if (slots.slot(starts[span]) >= 0) {
+                offer.accept(table.traceId(span), span);
+            }
+        }
     }
 
     private void offerWinners(ExemplarSlots slots, long[] starts, Offer offer) {

@@ -15,6 +15,8 @@ import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.QueryBody;
 import io.tempo.core.traceql.TraceQlException;
+import io.tempo.core.traceql.engine.PlanColumns;
+import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.core.traceql.engine.TableEvaluation;
 
@@ -144,6 +146,32 @@ public final class MetricsPlan {
             all.add(new Aggregation(parts.get(u).pipeline, function, slots));
         }
         return all;
+    }
+
+    /** What finds the spans of each function. */
+    public List<QueryPlan> filters() {
+        return units.stream().map(MetricsUnit::plan).toList();
+    }
+
+    /**
+     * The columns that the functions read of the spans found; empty if one compares attributes or
+     * samples at a given rate, since the result then depends on the order of the spans.
+     */
+    public Optional<List<TableColumn>> countedColumns() {
+        if (comparesAttributes() || units.stream().anyMatch(unit -> unit.sampling().every() > 1)) {
+            return Optional.empty();
+        }
+        List<TableColumn> columns = new ArrayList<>(List.of(TraceTable.NumberField.SPAN_START));
+        for (MetricsUnit unit : units) {
+            unit.fields().forEach(field -> columns.addAll(PlanColumns.of(field)));
+            if (unit.extrapolated()) {
+                columns.add(TraceTable.StringField.SPAN_TRACE_STATE);
+            }
+            if (unit.exemplars() > 0) {
+                columns.add(TableColumn.Derived.TRACE_IDS);
+            }
+        }
+        return Optional.of(columns);
     }
 
     List<MetricsUnit> units() {

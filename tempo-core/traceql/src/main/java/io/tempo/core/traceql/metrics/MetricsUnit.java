@@ -88,8 +88,7 @@ record MetricsUnit(
                 over.argument().ifPresent(field -> columns.addAll(PlanColumns.of(field)));
             }
             case MetricsFunction.Compare compare -> {
-                columns.addAll(List.of(NumberField.SPAN_START, NumberField.SPAN_KIND));
-                columns.addAll(PlanColumns.allText());
+                columns.addAll(ComparedRun.columns(compare));
             }
         }
         if (exemplars > 0) {

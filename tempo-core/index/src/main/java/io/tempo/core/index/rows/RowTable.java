@@ -1,8 +1,9 @@
-package io.tempo.core.index.rollup;
+package io.tempo.core.index.rows;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.tempopb.ServiceStats;
 
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -12,27 +13,27 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Groups or exemplars as a table, so that the query engine evaluates filters and labels on them as
+ * Groups, exemplars or values as a table, so that the query engine evaluates filters and labels on them as
  * it does on spans. Each row is a span with its own trace and resource, and has only the columns
  * that were put in. Thread-safe once it is filled.
  */
-final class RowTable implements TraceTable {
+public final class RowTable implements TraceTable {
 
     private final int rows;
     private final int[] identity;
     private final List<TraceId> traces;
-    final Map<NumberField, long[]> numbers = new EnumMap<>(NumberField.class);
-    final Map<StringField, StringColumn> strings = new EnumMap<>(StringField.class);
+    public final Map<NumberField, long[]> numbers = new EnumMap<>(NumberField.class);
+    public final Map<StringField, StringColumn> strings = new EnumMap<>(StringField.class);
 
     /** By key, in whatever scope. */
-    final Map<String, AttributeColumn> attributes = new HashMap<>();
+    public final Map<String, AttributeColumn> attributes = new HashMap<>();
 
     /**
      * A table without columns.
      *
      * @param traces the id of each row; empty if no query asks for it
      */
-    RowTable(int rows, List<TraceId> traces) {
+    public RowTable(int rows, List<TraceId> traces) {
         this.rows = rows;
         this.identity = IntStream.rangeClosed(0, rows).toArray();
         this.traces = traces;
@@ -110,7 +111,7 @@ final class RowTable implements TraceTable {
 
     @Override
     public ServiceStats serviceStats(int trace) {
-        throw new UnsupportedOperationException("a rollup has no whole traces");
+        throw new UnsupportedOperationException("an index has no whole traces");
     }
 
     @Override

@@ -1,10 +1,12 @@
-package io.tempo.core.index.rollup;
+package io.tempo.core.index.rows;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.Stage;
+import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.TableEvaluation;
@@ -12,14 +14,14 @@ import io.tempo.core.traceql.engine.TableEvaluation;
 import java.util.List;
 
 /** Evaluates conditions on spans as a metrics query does. */
-final class Filters {
+public final class Filters {
 
-    private static final FieldExpression TRUE = Dimension.condition("true");
+    private static final FieldExpression TRUE = new FieldExpression.Literal(Static.TRUE, Position.NONE);
 
     private Filters() {}
 
     /** Selects the spans that meet all conditions. */
-    static QueryPlan plan(List<FieldExpression> conditions) {
+    public static QueryPlan plan(List<FieldExpression> conditions) {
         List<Stage> stages =
                 (conditions.isEmpty() ? List.of(TRUE) : conditions)
                         .stream().<Stage>map(each -> new SpansetFilter(each, each.at())).toList();
@@ -27,7 +29,7 @@ final class Filters {
     }
 
     /** Runs a plan without a time window. */
-    static TableEvaluation evaluate(QueryPlan plan, TraceTable table) {
+    public static TableEvaluation evaluate(QueryPlan plan, TraceTable table) {
         return plan.evaluate(table, 0, 0, () -> false);
     }
 }

@@ -1,0 +1,130 @@
+package io.tempo.core.index.flat;
+
+import com.google.common.primitives.Longs;
+
+import io.tempo.core.columns.ByteDictionary;
+import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.TraceTable.AttributeColumn;
+import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.model.ValueType;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.IntUnaryOperator;
+
+/** The value of each code of a column, and the chunks in which the code occurs. Immutable. */
+final class Dictionary {
+
+    /** Of an attribute that no span has. */
+    static final Dictionary ABSENT =
+            new Dictionary(
+                    new AttributeColumn(new byte[1], new long[1], ByteStrings.EMPTY, new long[0]),
+                    new long[] {-1});
+
+    private final AttributeColumn values;
+    private final long[] chunks;
+
+    private Dictionary(AttributeColumn values, long[] chunks) {
+        this.values = values;
+        this.chunks = chunks;
+    }
+
+    /** The number of codes. */
+    int size() {
+        return chunks.length;
+    }
+
+    /** One row for each code. */
+    AttributeColumn values() {
+        return values;
+    }
+
+    /** A bit for each chunk that may have a code; chunk {@code c} has bit {@code c % 64}. */
+    long chunks(int code) {
+        return chunks[code];
+    }
+
+    /** The values of some codes. They replace the codes in the array. */
+    AttributeColumn lookUp(long[] codes) {
+        return gather(values, codes);
+    }
+
+    private static AttributeColumn gather(AttributeColumn values, long[] codes) {
+        byte[] types = new byte[codes.length];
+        for (int row = 0; row < codes.length; row++) {
+            types[row] = values.types()[(int) codes[row]];
+            codes[row] = values.values()[(int) codes[row]];
+        }
+        return new AttributeColumn(types, codes, values.strings(), values.elements());
+    }
+
+    /** Values that are all strings, as a column of text. */
+    static StringColumn texts(AttributeColumn values) {
+        int[] ids = new int[values.types().length];
+        Arrays.setAll(ids, row -> (int) values.values()[row]);
+        return new StringColumn(ids, values.strings());
+    }
+
+    /**
+     * The content of a dictionary's page.
+     *
+     * @param values as {@link DictionaryBuilder#values}
+     * @param numberOfCode which of these a code stands for
+     * @param chunks for each code, as {@link #chunks}
+     */
+    static byte[] encode(ByteStrings values, IntUnaryOperator numberOfCode, long[] chunks) {
+        PageOutput out = new PageOutput();
+        out.writeVarint(values.size() - 1);
+        out.writeRaw(Arrays.copyOf(values.bytes(), values.offset(values.size())));
+        out.writeVarint(chunks.length);
+        for (int code = 0; code < chunks.length; code++) {
+            out.writeVarint(numberOfCode.applyAsInt(code));
+        }
+        Arrays.stream(chunks).forEach(out::writeVarint);
+        return out.toByteArray();
+    }
+
+    static Dictionary decode(byte[] page) throws IOException {
+        PageInput in = new PageInput(ByteBuffer.wrap(page));
+        ByteDictionary strings = new ByteDictionary(64);
+        List<Long> elements = new ArrayList<>();
+        byte[] types = new byte[1 + in.readCount()];
+        long[] values = new long[types.length];
+        for (int number = 1; number < types.length; number++) {
+            types[number] = (byte) in.readVarint(ValueType.OTHER);
+            values[number] = readValue(types[number], in, strings, elements);
+        }
+        long[] numbers = new long[in.readCount()];
+        long[] chunks = new long[numbers.length];
+        for (int code = 0; code < numbers.length; code++) {
+            numbers[code] = in.readVarint(types.length - 1);
+        }
+        for (int code = 0; code < chunks.length; code++) {
+            chunks[code] = in.readVarint();
+        }
+        AttributeColumn distinct =
+                new AttributeColumn(types, values, strings.strings(), Longs.toArray(elements));
+        return new Dictionary(gather(distinct, numbers), chunks);
+    }
+
+    private static long readValue(
+            byte type, PageInput in, ByteDictionary strings, List<Long> elements)
+            throws IOException {
+        if (type == ValueType.STRING || type == ValueType.OTHER) {
+            return strings.intern(in.readBytes());
+        }
+        if (!ValueType.isArray(type)) {
+            return in.readZigzag();
+        }
+        int start = elements.size();
+        for (int left = in.readCount(); left > 0; left--) {
+            elements.add(readValue(ValueType.elementType(type), in, strings, elements));
+        }
+        return ValueType.array(start, elements.size() - start);
+    }
+}

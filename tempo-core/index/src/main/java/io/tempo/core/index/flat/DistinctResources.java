@@ -1,0 +1,77 @@
+package io.tempo.core.index.flat;
+
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntUnaryOperator;
+
+/**
+ * Finds the distinct resources of a row group, which stores a copy for each trace. All begin as
+ * one, and each attribute divides those that differ in it. Not thread-safe.
+ */
+final class DistinctResources {
+
+    static final int MAX = 1 << 15;
+
+    /** For each stored resource, the number of its distinct one. */
+    private int[] numbers;
+
+    /** For each distinct resource, the one that it was divided from. */
+    private final int[] origins = new int[MAX];
+
+    private int count = 1;
+
+    DistinctResources(int stored) {
+        numbers = new int[stored];
+    }
+
+    int count() {
+        return count;
+    }
+
+    int numberOf(int stored) {
+        return numbers[stored];
+    }
+
+    /**
+     * Adds an attribute, unless that would make more than {@link #MAX} distinct resources.
+     *
+     * @param values not negative; for each stored resource
+     * @return the value of each distinct resource, also of those that are found later
+     */
+    Optional<IntUnaryOperator> divide(int[] values) {
+        int[] divided = new int[numbers.length];
+        int[] valueOf = new int[MAX];
+        boolean[] seen = new boolean[count];
+        Map<Long, Integer> added = new HashMap<>();
+        for (int stored = 0; stored < numbers.length; stored++) {
+            int origin = numbers[stored];
+            int number = origin;
+            if (seen[origin] && valueOf[origin] != values[stored]) {
+                number =
+                        added.computeIfAbsent(
+                                (long) values[stored] * MAX + origin, _ -> count + added.size());
+                if (number == MAX) {
+                    return Optional.empty();
+                }
+                origins[number] = origin;
+            }
+            seen[origin] = true;
+            valueOf[number] = values[stored];
+            divided[stored] = number;
+        }
+        numbers = divided;
+        count += added.size();
+        int[] known = Arrays.copyOf(valueOf, count);
+        return Optional.of(number -> known[originBelow(number, known.length)]);
+    }
+
+    private int originBelow(int number, int bound) {
+        int origin = number;
+        while (origin >= bound) {
+            origin = origins[origin];
+        }
+        return origin;
+    }
+}

@@ -1,0 +1,85 @@
+package io.tempo.core.index.flat;
+
+import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.model.AttributeScope;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** The columns of flat tables and their stored names. */
+final class FlatColumns {
+
+    /** The trace's row in the row group, as the difference from that of the row before; zigzag. */
+    static final String TRACE = "trace";
+
+    /**
+     * The {@linkplain #second second} in which the span starts, minus that of its trace; zigzag.
+     */
+    static final String START = "start";
+
+    /** Nanoseconds. */
+    static final String DURATION = "duration";
+
+    /** The number of the span's resource, which is its code in all attributes of resources. */
+    static final String RESOURCE = "resource";
+
+    static final long SECOND_NANOS = 1_000_000_000L;
+
+    /** The intrinsic fields that have a dictionary. */
+    static final Map<TableColumn, String> INTRINSICS =
+            Map.of(
+                    StringField.SPAN_NAME,
+                    "name",
+                    NumberField.SPAN_KIND,
+                    "kind",
+                    NumberField.SPAN_STATUS,
+                    "status",
+                    StringField.SPAN_STATUS_MESSAGE,
+                    "statusMessage",
+                    StringField.SPAN_TRACE_STATE,
+                    "traceState",
+                    NumberField.SPAN_NESTED_SET_PARENT,
+                    "nestedSetParent");
+
+    /** The columns that are read from the block. */
+    static final Set<TableColumn> OF_TRACES =
+            Set.of(
+                    NumberField.TRACE_START,
+                    NumberField.TRACE_DURATION,
+                    StringField.TRACE_ROOT_NAME,
+                    StringField.TRACE_ROOT_SERVICE,
+                    TableColumn.Derived.TRACE_IDS);
+
+    private FlatColumns() {}
+
+    /** The name of a column; empty if no flat table has it. */
+    static Optional<String> name(TableColumn column) {
+        return switch (column) {
+            case TableColumn.Attribute attribute -> name(attribute.scope(), attribute.key());
+            case NumberField.SPAN_START -> Optional.of(START);
+            case NumberField.SPAN_DURATION -> Optional.of(DURATION);
+            default -> Optional.ofNullable(INTRINSICS.get(column));
+        };
+    }
+
+    static Optional<String> name(AttributeScope scope, String key) {
+        return switch (scope) {
+            case SPAN -> Optional.of("span." + key);
+            case RESOURCE -> Optional.of(RESOURCE + '.' + key);
+            case INSTRUMENTATION, EVENT, LINK -> Optional.empty();
+        };
+    }
+
+    /** The column whose pages have the numbers of a column. */
+    static String pagesOf(String name) {
+        return name.startsWith(RESOURCE) ? RESOURCE : name;
+    }
+
+    /** Rounds up, since a step includes its end. */
+    static long second(long nanos) {
+        return Math.ceilDiv(nanos, SECOND_NANOS);
+    }
+}

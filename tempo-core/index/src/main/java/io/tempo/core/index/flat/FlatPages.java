@@ -1,0 +1,160 @@
+package io.tempo.core.index.flat;
+
+import io.tempo.core.index.file.DamagedIndexException;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexPage;
+import io.tempo.core.index.file.StoredPage;
+import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.storage.Concurrently;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The pages that a query has fetched of one flat table. Methods that decode throw {@link
+ * UncheckedIOException} for a malformed page. Not thread-safe.
+ */
+final class FlatPages {
+
+    /** Reading this much between two pages costs less than another request. */
+    private static final int MAX_GAP_BYTES = 128 << 10;
+
+    private static final int CONCURRENT_READS = 8;
+
+    private final IndexFile file;
+    private final FlatDirectory directory;
+    private final ReadGate gate;
+    private final Map<IndexPage, StoredPage> fetched = new ConcurrentHashMap<>();
+    private final Map<String, Dictionary> dictionaries = new HashMap<>();
+    private final int[] scratch;
+    private long[] traceSeconds;
+    private long bytesRead;
+
+    FlatPages(IndexFile file, FlatDirectory directory, ReadGate gate) {
+        this.file = file;
+        this.directory = directory;
+        this.gate = gate;
+        this.scratch = new int[directory.chunkRows().stream().reduce(0, Math::max)];
+    }
+
+    /** Those of some pages that it lacks, grouped by request. */
+    List<List<IndexPage>> reads(List<IndexPage> pages) {
+        List<List<IndexPage>> reads = new ArrayList<>();
+        for (IndexPage page :
+                pages.stream()
+                        .filter(one -> !fetched.containsKey(one))
+                        .sorted(Comparator.comparingLong(IndexPage::offset))
+                        .toList()) {
+            if (reads.isEmpty()
+                    || page.offset() - reads.getLast().getLast().end() > MAX_GAP_BYTES) {
+                reads.add(new ArrayList<>());
+            }
+            reads.getLast().add(page);
+        }
+        return reads;
+    }
+
+    static long bytes(List<List<IndexPage>> reads) {
+        return reads.stream()
+                .mapToLong(read -> read.getLast().end() - read.getFirst().offset())
+                .sum();
+    }
+
+    /** Reads those of some pages that it lacks, with parallel requests. */
+    void fetch(List<IndexPage> pages) throws IOException {
+        List<List<IndexPage>> reads = reads(pages);
+        long bytes = bytes(reads);
+        bytesRead += bytes;
+        gate.beforeRead(bytes);
+        try {
+            Concurrently.forEach(
+                    reads,
+                    CONCURRENT_READS,
+                    read -> {
+                        Iterator<StoredPage> stored =
+                                file.fetch(FlatTablePart.DIRECTORIES, read).iterator();
+                        read.forEach(page -> fetched.put(page, stored.next()));
+                    });
+        } finally {
+            gate.afterRead();
+        }
+    }
+
+    long bytesRead() {
+        return bytesRead;
+    }
+
+    int resources() {
+        return directory.resources();
+    }
+
+    int rows(int chunk) {
+        return directory.chunkRows().get(chunk);
+    }
+
+    Dictionary dictionary(String name) {
+        return dictionaries.computeIfAbsent(
+                name,
+                _ ->
+                        directory
+                                .dictionary(name)
+                                .map(page -> decode(name, page))
+                                .orElse(Dictionary.ABSENT));
+    }
+
+    private Dictionary decode(String name, IndexPage page) {
+        // The page, the strings while they grow, and three numbers for each code.
+        gate.beforeDecode(8L * page.rawLength());
+        try {
+            return Dictionary.decode(fetched.get(page).content());
+        } catch (IOException e) {
+            throw malformed(name, e);
+        }
+    }
+
+    /** As {@link TraceSeconds}, which take the place of a dictionary in the column of starts. */
+    long[] traceSeconds(int traces) {
+        if (traceSeconds == null) {
+            try {
+                traceSeconds =
+                        TraceSeconds.decode(
+                                content(directory.dictionary(FlatColumns.START)), traces);
+            } catch (IOException e) {
+                throw malformed(FlatColumns.START, e);
+            }
+        }
+        return traceSeconds;
+    }
+
+    private byte[] content(Optional<IndexPage> page) throws IOException {
+        return (page.isPresent() ? fetched.get(page.get()) : StoredPage.EMPTY).content();
+    }
+
+    BytePlanes numbers(String name, int chunk) {
+        try {
+            return new BytePlanes(content(directory.numbers(name, chunk)), rows(chunk));
+        } catch (IOException e) {
+            throw malformed(name, e);
+        }
+    }
+
+    /** The numbers of all rows of a chunk; the next call overwrites them. */
+    int[] ints(String name, int chunk) {
+        numbers(name, chunk).readAll(scratch);
+        return scratch;
+    }
+
+    private UncheckedIOException malformed(String name, IOException cause) {
+        return new UncheckedIOException(
+                new DamagedIndexException(
+                        file.key(), "column " + name + ": " + cause.getMessage()));
+    }
+}

@@ -1,0 +1,106 @@
+package io.tempo.core.index.flat;
+
+import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.SpansetExpression;
+import io.tempo.core.traceql.engine.PlanColumns;
+import io.tempo.core.traceql.engine.QueryPlan;
+import io.tempo.core.traceql.metrics.MetricsPlan;
+import io.tempo.core.traceql.metrics.TimeAxis;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** What a query that judges single spans needs of flat tables. Immutable. */
+public final class FlatQuery {
+
+    private final RowFilter filter;
+    private final Set<String> names = new HashSet<>(Set.of(FlatColumns.TRACE));
+    private final Set<TableColumn> traceColumns = new HashSet<>();
+    private final Optional<TimeAxis> axis;
+
+    private FlatQuery(List<QueryPlan> plans, List<TableColumn> columns, Optional<TimeAxis> axis) {
+        this.filter = RowFilter.of(plans);
+        this.axis = axis;
+        for (TableColumn column : columns) {
+            FlatColumns.name(column)
+                    .ifPresentOrElse(
+                            name -> Collections.addAll(names, name, FlatColumns.pagesOf(name)),
+                            () -> traceColumns.add(column));
+        }
+    }
+
+    /** A metrics query; empty if it needs more than a flat table can have. */
+    public static Optional<FlatQuery> of(MetricsPlan plan) {
+        return plan.countedColumns()
+                .flatMap(
+                        columns -> of(plan.filters(), columns, Optional.of(plan.request().axis())));
+    }
+
+    /** Likewise for the values of a field among the spans that a filter finds. */
+    public static Optional<FlatQuery> of(QueryPlan filter, Field field) {
+        return of(List.of(filter), PlanColumns.of(field), Optional.empty());
+    }
+
+    private static Optional<FlatQuery> of(
+            List<QueryPlan> plans, List<TableColumn> more, Optional<TimeAxis> axis) {
+        List<TableColumn> columns = new ArrayList<>(more);
+        for (QueryPlan plan : plans) {
+            if (plan.readsAllAttributes()
+                    || !plan.pipeline().stages().stream()
+                            .allMatch(SpansetExpression.SpansetFilter.class::isInstance)) {
+                return Optional.empty();
+            }
+            plan.fieldsRead().forEach(field -> columns.addAll(PlanColumns.of(field)));
+        }
+        return Optional.of(new FlatQuery(plans, columns, axis))
+                .filter(query -> FlatColumns.OF_TRACES.containsAll(query.traceColumns));
+    }
+
+    RowFilter filter() {
+        return filter;
+    }
+
+    /** The columns that it reads of the flat table. */
+    Set<String> names() {
+        return names;
+    }
+
+    /** The columns that it reads of the block. */
+    Set<TableColumn> traceColumns() {
+        return traceColumns;
+    }
+
+    /** Whether each span of a row group stays in its step when its start is rounded to seconds. */
+    boolean fits(TraceTable rowGroup) {
+        return axis.map(
+                        steps ->
+                                (steps.intervals() == 1
+                                                || (isWhole(steps.startNanos())
+                                                        && isWhole(steps.stepNanos())))
+                                        && fits(rowGroup, steps.startNanos())
+                                        && fits(rowGroup, steps.endNanos()))
+                .orElse(true);
+    }
+
+    private static boolean fits(TraceTable rowGroup, long edgeNanos) {
+        return isWhole(edgeNanos)
+                || rowGroup.bounds(NumberField.SPAN_START)
+                        .filter(
+                                starts ->
+                                        edgeNanos < starts.min()
+                                                || edgeNanos - FlatColumns.SECOND_NANOS
+                                                        > starts.max())
+                        .isPresent();
+    }
+
+    private static boolean isWhole(long nanos) {
+        return nanos % FlatColumns.SECOND_NANOS == 0;
+    }
+}

@@ -1,0 +1,168 @@
+package io.tempo.core.index.flat;
+
+import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexPage;
+import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.traceql.engine.WindowOverlap;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/** The rows of a row group's flat table that a query may need, in batches. Not thread-safe. */
+public final class FlatScan {
+
+    private static final int BATCH_ROWS = 1 << 17;
+
+    /** Heap for a row in each column. */
+    private static final int CELL_BYTES = 16;
+
+    /** Up to this size, all chunks are read at once, which saves the wait for the dictionaries. */
+    private static final int SMALL_BYTES = 256 << 10;
+
+    private final FlatQuery query;
+    private final TraceTable rowGroup;
+    private final FlatDirectory directory;
+    private final FlatPages pages;
+    private final RowFilter.Bound filter;
+
+    private FlatScan(FlatQuery query, TraceTable rowGroup, FlatDirectory directory, FlatPages pages)
+            throws IOException {
+        this.query = query;
+        this.rowGroup = rowGroup;
+        this.directory = directory;
+        this.pages = pages;
+        List<IndexPage> all = pagesOf(-1);
+        pages.fetch(FlatPages.bytes(pages.reads(all)) <= SMALL_BYTES ? all : pagesOf(0));
+        this.filter = query.filter().bind(pages);
+        pages.fetch(pagesOf(filter.chunks()));
+    }
+
+    /**
+     * Fetches all pages that a query needs of the index, and verifies their checksums.
+     *
+     * @param file the index of the block alone
+     * @param rowGroup all traces of the row group with that {@code number}
+     * @return empty if the table lacks something, so that the row group has to be scanned
+     * @throws IOException if the index is missing or damaged
+     */
+    public static Optional<FlatScan> open(
+            FlatQuery query, IndexFile file, int number, TraceTable rowGroup, ReadGate gate)
+            throws IOException {
+        if (!FlatTablePart.isIn(file) || !query.fits(rowGroup)) {
+            return Optional.empty();
+        }
+        FlatDirectory directory;
+        gate.beforeRead(0);
+        try {
+            directory =
+                    file.decoded(
+                            FlatTablePart.DIRECTORIES,
+                            number,
+                            FlatDirectory.class,
+                            page -> FlatDirectory.decode(page, file.size()));
+        } finally {
+            gate.afterRead();
+        }
+        return query.names().stream().allMatch(directory::covers)
+                ? Optional.of(
+                        new FlatScan(
+                                query, rowGroup, directory, new FlatPages(file, directory, gate)))
+                : Optional.empty();
+    }
+
+    /** The query's dictionaries, and its pages of some chunks. */
+    private List<IndexPage> pagesOf(long chunks) {
+        Set<IndexPage> needed = new HashSet<>();
+        for (String name : query.names()) {
+            directory.dictionary(name).ifPresent(needed::add);
+            chunks(chunks).forEach(chunk -> directory.numbers(name, chunk).ifPresent(needed::add));
+        }
+        return List.copyOf(needed);
+    }
+
+    private IntStream chunks(long bits) {
+        return IntStream.range(0, directory.chunkRows().size())
+                .filter(chunk -> (bits >>> (chunk % Long.SIZE) & 1) == 1);
+    }
+
+    /**
+     * {@linkplain TraceTable#readAhead Reads ahead} the block's columns of traces, for a window in
+     * unix nanoseconds.
+     */
+    public void readAhead(long startNanos, long endNanos) {
+        Set<TableColumn> columns = new HashSet<>(query.traceColumns());
+        if (WindowOverlap.of(rowGroup, startNanos, endNanos) == WindowOverlap.UNKNOWN) {
+            Collections.addAll(
+                    columns,
+                    TraceTable.NumberField.TRACE_START,
+                    TraceTable.NumberField.TRACE_DURATION);
+        }
+        if (spans() > 0) {
+            rowGroup.readAhead(columns);
+        }
+    }
+
+    /** The rows of the chunks that it looks at. */
+    public long spans() {
+        return chunks(filter.chunks()).mapToLong(pages::rows).sum();
+    }
+
+    /** Bytes read of the index and the block so far. */
+    public long bytesRead() {
+        return pages.bytesRead() + rowGroup.bytesRead();
+    }
+
+    /** Heap bytes of a batch, about. */
+    public long memoryBytes() {
+        return (long) Long.BYTES * rowGroup.traceCount()
+                + Math.min(spans(), BATCH_ROWS) * CELL_BYTES * (2 + query.names().size());
+    }
+
+    /**
+     * Passes on the batches. They are {@linkplain TraceTable#isFlat flat}, and starts of spans are
+     * rounded up to whole seconds.
+     *
+     * @throws java.io.UncheckedIOException if a page is malformed, or the block cannot be read
+     */
+    public void forEach(Consumer<TraceTable> visitor) {
+        Map<Integer, int[]> batch = new LinkedHashMap<>();
+        int count = 0;
+        for (int chunk : chunks(filter.chunks()).toArray()) {
+            int[] rows = list(filter.rows().apply(chunk));
+            if (count + rows.length > BATCH_ROWS) {
+                visitor.accept(new FlatBatch(pages, rowGroup, batch));
+                batch = new LinkedHashMap<>();
+                count = 0;
+            }
+            if (rows.length > 0) {
+                batch.put(chunk, rows);
+                count += rows.length;
+            }
+        }
+        if (count > 0) {
+            visitor.accept(new FlatBatch(pages, rowGroup, batch));
+        }
+    }
+
+    private static int[] list(BitSet rows) {
+        int[] listed = new int[rows.cardinality()];
+        long[] words = rows.toLongArray();
+        for (int word = 0, count = 0; word < words.length; word++) {
+            for (long bits = words[word]; bits != 0; bits &= bits - 1) {
+                listed[count++] = word * Long.SIZE + Long.numberOfTrailingZeros(bits);
+            }
+        }
+        return listed;
+    }
+}

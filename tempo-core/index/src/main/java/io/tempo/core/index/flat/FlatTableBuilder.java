@@ -1,0 +1,295 @@
+package io.tempo.core.index.flat;
+
+import com.google.protobuf.CodedOutputStream;
+
+import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.AttributeEntries;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.index.file.IndexPage;
+import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.index.file.StoredPage;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.ValueType;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntUnaryOperator;
+
+/**
+ * Makes the flat table of one row group, column by column. It holds 12 bytes a span and the
+ * compressed pages. Not thread-safe.
+ */
+final class FlatTableBuilder {
+
+    private static final int MAX_COLUMNS = 1000;
+    private static final int MAX_VALUES = 1 << 13;
+
+    /** A field has few values if they are at most this many, or if they repeat this often. */
+    private static final int FEW_VALUES = 256;
+
+    private static final int FEW_REPEATS = 8;
+
+    /** Nearly all queries need these. */
+    private static final Set<String> REQUIRED =
+            Set.of(FlatColumns.TRACE, FlatColumns.START, FlatColumns.RESOURCE);
+
+    private final long maxBytes;
+    private final FlatOrder order;
+    private final int[] spanResource;
+    private final int storedResources;
+    private final DistinctResources resources;
+
+    /** The column that is being made, by row. */
+    private final long[] numbers;
+
+    /** As {@link FlatDirectory#columns}. */
+    private final Map<String, List<StoredPage>> columns = new LinkedHashMap<>();
+
+    /** Their dictionaries can be written only when the distinct resources are known. */
+    private final List<ResourceAttribute> resourceAttributes = new ArrayList<>();
+
+    private long resourceBytes;
+    private long bytes;
+    private boolean isComplete = true;
+
+    private record ResourceAttribute(String name, ByteStrings values, IntUnaryOperator numbers) {}
+
+    /** Adds the intrinsic fields. The pages of all columns will take at most {@code maxBytes}. */
+    FlatTableBuilder(TraceTable table, long maxBytes) {
+        this.maxBytes = maxBytes;
+        this.order = new FlatOrder(table);
+        this.spanResource = table.spanResource();
+        this.storedResources = table.resourceCount();
+        this.resources = new DistinctResources(storedResources);
+        this.numbers = new long[table.spanCount()];
+        long[] durations = table.numbers(NumberField.SPAN_DURATION);
+        for (int span = 0; span < numbers.length; span++) {
+            numbers[order.rowOf(span)] = durations[span];
+        }
+        add(FlatColumns.DURATION, pages(StoredPage.EMPTY));
+        addTraces(table);
+        addStarts(table);
+        // Made last, but stored beside the columns that it is read with.
+        add(FlatColumns.RESOURCE, List.of());
+        FlatColumns.INTRINSICS.entrySet().stream()
+                .sorted(Map.Entry.comparingByValue())
+                .forEach(field -> add(field.getValue(), intrinsic(table, field.getKey())));
+    }
+
+    private void addTraces(TraceTable table) {
+        int[] first = table.traceSpanStart();
+        for (int trace = 0; trace < table.traceCount(); trace++) {
+            for (int span = first[trace]; span < first[trace + 1]; span++) {
+                numbers[order.rowOf(span)] = trace;
+            }
+        }
+        int row = 0;
+        for (int rows : order.chunkRows()) {
+            long before = 0;
+            for (int end = row + rows; row < end; row++) {
+                long trace = numbers[row];
+                numbers[row] = CodedOutputStream.encodeZigZag64(trace - before);
+                before = trace;
+            }
+        }
+        add(FlatColumns.TRACE, pages(StoredPage.EMPTY));
+    }
+
+    private void addStarts(TraceTable table) {
+        int[] first = table.traceSpanStart();
+        long[] traceStarts = table.numbers(NumberField.TRACE_START);
+        long[] starts = table.numbers(NumberField.SPAN_START);
+        for (int trace = 0; trace < table.traceCount(); trace++) {
+            long base = FlatColumns.second(traceStarts[trace]);
+            for (int span = first[trace]; span < first[trace + 1]; span++) {
+                numbers[order.rowOf(span)] =
+                        CodedOutputStream.encodeZigZag64(FlatColumns.second(starts[span]) - base);
+            }
+        }
+        add(
+                FlatColumns.START,
+                pages(StoredPage.of(TraceSeconds.encode(traceStarts, table.traceCount()))));
+    }
+
+    private List<StoredPage> intrinsic(TraceTable table, TableColumn field) {
+        StringColumn texts = field instanceof StringField text ? table.strings(text) : null;
+        long[] integers = field instanceof NumberField number ? table.numbers(number) : null;
+        DictionaryBuilder values =
+                new DictionaryBuilder(
+                        texts == null ? ByteStrings.EMPTY : texts.strings(),
+                        new long[0],
+                        MAX_VALUES);
+        for (int span = 0; span < numbers.length; span++) {
+            int code =
+                    texts == null
+                            ? values.number(ValueType.INT, integers[span])
+                            : values.number(ValueType.STRING, texts.ids()[span]);
+            if (code == DictionaryBuilder.FULL) {
+                return List.of();
+            }
+            numbers[order.rowOf(span)] = code;
+        }
+        return codedPages(values.values());
+    }
+
+    void addAttribute(AttributeScope scope, String key, AttributeEntries entries) {
+        Optional<String> name = FlatColumns.name(scope, key);
+        if (name.isEmpty() || entries.count() == 0) {
+            return;
+        }
+        if (columns.size() + resourceAttributes.size() >= MAX_COLUMNS) {
+            isComplete = false;
+        } else if (scope == AttributeScope.SPAN) {
+            add(name.get(), spanAttribute(entries));
+        } else if (!addResourceAttribute(name.get(), entries)) {
+            add(name.get(), List.of());
+        }
+    }
+
+    private List<StoredPage> spanAttribute(AttributeEntries entries) {
+        int maxValues = Math.clamp(entries.count() / FEW_REPEATS, FEW_VALUES, MAX_VALUES);
+        DictionaryBuilder values =
+                new DictionaryBuilder(entries.strings(), entries.elements(), maxValues);
+        Arrays.fill(numbers, 0);
+        for (int e = 0; e < entries.count(); e++) {
+            int code = values.number(entries.types()[e], entries.values()[e]);
+            if (code == DictionaryBuilder.FULL) {
+                return List.of();
+            }
+            numbers[order.rowOf(entries.owners()[e])] = code;
+        }
+        return codedPages(values.values());
+    }
+
+    private boolean addResourceAttribute(String name, AttributeEntries entries) {
+        if (resourceBytes > maxBytes) {
+            return false;
+        }
+        DictionaryBuilder values =
+                new DictionaryBuilder(entries.strings(), entries.elements(), DistinctResources.MAX);
+        int[] ofStored = new int[storedResources];
+        for (int e = 0; e < entries.count(); e++) {
+            int number = values.number(entries.types()[e], entries.values()[e]);
+            if (number == DictionaryBuilder.FULL) {
+                return false;
+            }
+            ofStored[entries.owners()[e]] = number;
+        }
+        Optional<IntUnaryOperator> ofDistinct = resources.divide(ofStored);
+        if (ofDistinct.isPresent()) {
+            ByteStrings distinct = values.values();
+            resourceAttributes.add(new ResourceAttribute(name, distinct, ofDistinct.get()));
+            resourceBytes += distinct.offset(distinct.size()) + resources.count();
+        }
+        return ofDistinct.isPresent();
+    }
+
+    private void addResources() {
+        for (int span = 0; span < numbers.length; span++) {
+            numbers[order.rowOf(span)] = resources.numberOf(spanResource[span]);
+        }
+        add(FlatColumns.RESOURCE, pages(StoredPage.EMPTY));
+        long[] chunks = chunksOfCodes(resources.count());
+        for (ResourceAttribute attribute : resourceAttributes) {
+            add(
+                    attribute.name,
+                    List.of(
+                            StoredPage.of(
+                                    Dictionary.encode(
+                                            attribute.values, attribute.numbers, chunks))));
+        }
+    }
+
+    private List<StoredPage> codedPages(ByteStrings values) {
+        return pages(
+                StoredPage.of(
+                        Dictionary.encode(values, code -> code, chunksOfCodes(values.size()))));
+    }
+
+    private long[] chunksOfCodes(int codes) {
+        long[] chunks = new long[codes];
+        long bit = 1;
+        int row = 0;
+        for (int rows : order.chunkRows()) {
+            for (int end = row + rows; row < end; row++) {
+                // A store for each row would wait for the one before.
+                if ((chunks[(int) numbers[row]] & bit) == 0) {
+                    chunks[(int) numbers[row]] |= bit;
+                }
+            }
+            bit = Long.rotateLeft(bit, 1);
+        }
+        return chunks;
+    }
+
+    private List<StoredPage> pages(StoredPage dictionary) {
+        List<StoredPage> pages = new ArrayList<>(List.of(dictionary));
+        int row = 0;
+        for (int rows : order.chunkRows()) {
+            pages.add(StoredPage.of(BytePlanes.encode(numbers, row, row + rows)));
+            row += rows;
+        }
+        return pages;
+    }
+
+    /**
+     * Adds a column. While the table is too large, the largest that queries can spare is left out.
+     */
+    private void add(String name, List<StoredPage> pages) {
+        columns.put(name, pages);
+        bytes += bytesOf(name);
+        while (bytes > maxBytes) {
+            String largest =
+                    columns.keySet().stream()
+                            .max(Comparator.comparingDouble(this::cost))
+                            .orElseThrow();
+            bytes -= bytesOf(largest);
+            columns.put(largest, List.of());
+        }
+    }
+
+    /** The bytes of a column, divided by the share of queries that need it, roughly. */
+    private double cost(String name) {
+        return bytesOf(name)
+                / (REQUIRED.contains(name) ? 1 : name.equals(FlatColumns.DURATION) ? 0.5 : 0.02);
+    }
+
+    private long bytesOf(String name) {
+        return columns.get(name).stream().mapToLong(StoredPage::length).sum();
+    }
+
+    /**
+     * Writes the pages; returns where they are. One read gets all dictionaries, or a small tier.
+     */
+    FlatDirectory write(IndexWriter out) throws IOException {
+        addResources();
+        Map<String, List<IndexPage>> written = new LinkedHashMap<>();
+        writeUpTo(1, written, out);
+        for (int end : order.tierEnds()) {
+            writeUpTo(1 + end, written, out);
+        }
+        return new FlatDirectory(resources.count(), order.chunkRows(), written, isComplete);
+    }
+
+    private void writeUpTo(int count, Map<String, List<IndexPage>> written, IndexWriter out)
+            throws IOException {
+        for (Map.Entry<String, List<StoredPage>> column : columns.entrySet()) {
+            List<IndexPage> pages =
+                    written.computeIfAbsent(column.getKey(), _ -> new ArrayList<>());
+            while (pages.size() < Math.min(count, column.getValue().size())) {
+                pages.add(out.append(column.getValue().get(pages.size())));
+            }
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package io.tempo.core.index.flat;
+
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexPart;
+import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.model.AttributeScope;
+
+import java.io.IOException;
+import java.util.List;
+
+/** Writes the flat tables of a block. Day files have none. */
+public final class FlatTablePart implements IndexPart {
+
+    /** One {@link FlatDirectory} for each row group. */
+    static final String DIRECTORIES = "flat.1";
+
+    private static final double SHARE_OF_BLOCK = 0.1;
+
+    /** Added to that share, so that small blocks have a table too. */
+    private static final int LEAST_BYTES = 16 << 10;
+
+    /** Whether the index of a block was made by a version that writes flat tables. */
+    public static boolean isIn(IndexFile file) {
+        return file.pageCount(DIRECTORIES) == file.rowGroups();
+    }
+
+    @Override
+    public Builder builder(BlockReader block, long memoryBytes) {
+        double traceBytes = (double) block.meta().size() / Math.max(1, block.meta().totalObjects());
+        return new Builder() {
+            private FlatTableBuilder current;
+
+            @Override
+            public void add(int rowGroup, TraceTable table) {
+                long share = (long) (SHARE_OF_BLOCK * traceBytes * table.traceCount());
+                current = new FlatTableBuilder(table, LEAST_BYTES + Math.min(share, memoryBytes));
+            }
+
+            @Override
+            public void addAttribute(
+                    AttributeScope scope, String key, TraceTable.AttributeEntries entries) {
+                current.addAttribute(scope, key, entries);
+            }
+
+            @Override
+            public void endRowGroup(IndexWriter out) throws IOException {
+                out.headPage(DIRECTORIES, current.write(out).encode());
+                current = null;
+            }
+
+            @Override
+            public void write(IndexWriter out) {}
+        };
+    }
+
+    @Override
+    public void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes) {}
+}

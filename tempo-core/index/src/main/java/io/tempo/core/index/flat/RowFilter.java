@@ -1,0 +1,172 @@
+package io.tempo.core.index.flat;
+
+import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.index.rows.Filters;
+import io.tempo.core.index.rows.RowTable;
+import io.tempo.core.index.search.Conditions;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.FieldExpression.BinaryOperation;
+import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.FieldExpression.Literal;
+import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.SpanRelations;
+import io.tempo.core.traceql.SpansetExpression;
+import io.tempo.core.traceql.engine.Bits;
+import io.tempo.core.traceql.engine.PlanColumns;
+import io.tempo.core.traceql.engine.QueryPlan;
+
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntFunction;
+
+/**
+ * The conditions of a query that the codes of a row decide. The engine evaluates each on a
+ * dictionary, and later the whole query on the rows that pass. Immutable.
+ */
+sealed interface RowFilter {
+
+    /** Passes all rows. */
+    RowFilter ALL = new Junction(true, List.of());
+
+    /** The rows that any of some pipelines of filters may find. */
+    static RowFilter of(List<QueryPlan> plans) {
+        return new Junction(false, plans.stream().map(RowFilter::of).toList());
+    }
+
+    private static RowFilter of(QueryPlan plan) {
+        // Without some rows, a filter that fails on them would succeed.
+        return Conditions.canFail(plan.pipeline())
+                ? ALL
+                : new Junction(
+                        true,
+                        plan.pipeline().stages().stream()
+                                .map(
+                                        stage ->
+                                                of(
+                                                        ((SpansetExpression.SpansetFilter) stage)
+                                                                .expression()))
+                                .toList());
+    }
+
+    private static RowFilter of(FieldExpression condition) {
+        Optional<TableColumn> column = onlyColumn(condition);
+        if (column.isPresent()) {
+            return new OfColumn(column.get(), Filters.plan(List.of(condition)));
+        }
+        return condition instanceof BinaryOperation chain && chain.operator().isLogical()
+                ? new Junction(
+                        chain.operator() == Operator.AND,
+                        SpanRelations.operands(chain, chain.operator()).stream()
+                                .map(RowFilter::of)
+                                .toList())
+                : ALL;
+    }
+
+    /** The column that a condition compares with constants, if it is one that has a dictionary. */
+    private static Optional<TableColumn> onlyColumn(FieldExpression condition) {
+        List<TableColumn> columns =
+                switch (condition) {
+                    case BinaryOperation chain when chain.operator().isLogical() -> {
+                        List<Optional<TableColumn>> each =
+                                SpanRelations.operands(chain, chain.operator()).stream()
+                                        .map(RowFilter::onlyColumn)
+                                        .distinct()
+                                        .toList();
+                        yield each.size() == 1 ? each.getFirst().stream().toList() : List.of();
+                    }
+                    case BinaryOperation(Operator operator, Field field, Literal _, _)
+                            when operator.isBoolean() ->
+                            PlanColumns.of(field);
+                    case FieldExpression.Exists(Field field, _) -> PlanColumns.of(field);
+                    default -> List.of();
+                };
+        return columns.stream()
+                .findFirst()
+                .filter(
+                        column ->
+                                columns.size() == 1
+                                        && (column instanceof TableColumn.Attribute
+                                                || FlatColumns.INTRINSICS.containsKey(column)));
+    }
+
+    /** Evaluates the conditions on the dictionaries of a table. */
+    Bound bind(FlatPages pages);
+
+    /**
+     * The filter for one table.
+     *
+     * @param chunks that may have passing rows, as {@link Dictionary#chunks}
+     * @param rows those of a chunk that pass, in a new set
+     */
+    record Bound(long chunks, IntFunction<BitSet> rows) {}
+
+    /** All of some conditions, or any of them. */
+    record Junction(boolean all, List<RowFilter> operands) implements RowFilter {
+        @Override
+        public Bound bind(FlatPages pages) {
+            List<Bound> bound = operands.stream().map(operand -> operand.bind(pages)).toList();
+            long chunks =
+                    bound.stream()
+                            .mapToLong(Bound::chunks)
+                            .reduce(all ? -1 : 0, (a, b) -> all ? a & b : a | b);
+            return new Bound(
+                    chunks,
+                    chunk -> {
+                        BitSet rows = new BitSet();
+                        rows.set(0, pages.rows(chunk), all);
+                        bound.stream()
+                                .map(operand -> operand.rows.apply(chunk))
+                                .forEach(all ? rows::and : rows::or);
+                        return rows;
+                    });
+        }
+    }
+
+    /** A condition on one column. */
+    record OfColumn(TableColumn column, QueryPlan condition) implements RowFilter {
+        @Override
+        public Bound bind(FlatPages pages) {
+            String name = FlatColumns.name(column).orElseThrow();
+            Dictionary dictionary = pages.dictionary(name);
+            Bits passing = Filters.evaluate(condition, table(dictionary)).candidates();
+            byte[] passes = new byte[dictionary.size()];
+            long chunks = 0;
+            for (int code = passing.next(0); code < passing.size(); code = passing.next(code + 1)) {
+                passes[code] = 1;
+                chunks |= dictionary.chunks(code);
+            }
+            return new Bound(
+                    chunks, chunk -> rows(pages.ints(name, chunk), pages.rows(chunk), passes));
+        }
+
+        private RowTable table(Dictionary dictionary) {
+            RowTable table = new RowTable(dictionary.size(), List.of());
+            switch (column) {
+                case NumberField field -> table.numbers.put(field, dictionary.values().values());
+                case StringField field ->
+                        table.strings.put(field, Dictionary.texts(dictionary.values()));
+                case TableColumn.Attribute attribute ->
+                        table.attributes.put(attribute.key(), dictionary.values());
+                default -> throw new IllegalStateException(column + " has no dictionary");
+            }
+            return table;
+        }
+
+        private static BitSet rows(int[] codes, int count, byte[] passes) {
+            long[] words = new long[Math.ceilDiv(count, Long.SIZE)];
+            for (int word = 0; word < words.length; word++) {
+                long bits = 0;
+                for (int row = Math.min(count, (word + 1) * Long.SIZE) - 1;
+                        row >= word * Long.SIZE;
+                        row--) {
+                    bits = bits << 1 | passes[codes[row]];
+                }
+                words[word] = bits;
+            }
+            return BitSet.valueOf(words);
+        }
+    }
+}
