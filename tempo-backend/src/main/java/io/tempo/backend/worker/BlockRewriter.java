@@ -1,5 +1,7 @@
 package io.tempo.backend.worker;
 
+import com.google.common.io.Closer;
+
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
@@ -7,8 +9,10 @@ import io.tempo.backend.job.TraceChoice;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
+import io.tempo.core.block.BlockSource;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.DedicatedColumn;
+import io.tempo.core.block.SpooledSource;
 import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.block.merge.DamagedInputException;
 import io.tempo.core.block.merge.DropFilter;
@@ -99,12 +103,17 @@ public final class BlockRewriter {
     }
 
     private BlockJobResult attempt(BlockJob job) {
-        try {
+        boolean readsAll =
+                job.operation() instanceof BlockJob.Merge
+                        || (job.operation() instanceof BlockJob.Drop && job.inputs().size() > 1);
+        try (Closer spools = Closer.create()) {
             ColumnCache cache = new ColumnCache(COLUMN_CACHE_BYTES);
             List<BlockReader> inputs = new ArrayList<>();
             for (BlockMeta input : job.inputs()) {
                 try {
-                    inputs.add(BlockReader.open(input, store.source(input), cache));
+                    BlockSource source = store.source(input);
+                    source = readsAll ? spools.register(new SpooledSource(source)) : source;
+                    inputs.add(BlockReader.open(input, source, cache));
                 } catch (IOException e) {
                     return failure(e, new BlockJobResult.Damaged(input.blockId(), e.getMessage()));
                 }

@@ -3,6 +3,7 @@ package io.tempo.core.index;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
+import io.tempo.core.block.SpooledSource;
 import io.tempo.core.index.file.DamagedIndexException;
 import io.tempo.core.index.file.IndexCache;
 import io.tempo.core.index.file.IndexFile;
@@ -123,11 +124,11 @@ public final class IndexStore {
      */
     public IndexEntry writeBlockIndex(BlockMeta meta, long memoryBytes, BooleanSupplier cancelled)
             throws IOException {
-        // A cache of its own, so that indexing does not evict what queries need.
-        BlockReader block =
-                BlockReader.open(meta, blocks.source(meta), new ColumnCache(memoryBytes / 4));
         String key = blockKey(meta.tenantId(), meta.blockId());
-        try (ObjectOutput out = objects.create(key)) {
+        try (SpooledSource source = new SpooledSource(blocks.source(meta));
+                ObjectOutput out = objects.create(key)) {
+            // A cache of its own, so that indexing does not evict what queries need.
+            BlockReader block = BlockReader.open(meta, source, new ColumnCache(memoryBytes / 4));
             long size = IndexParts.writeBlock(block, out, memoryBytes * 3 / 4, cancelled);
             commit(out, cancelled);
             cache.forget(Set.of(key));
