@@ -14,6 +14,8 @@ fi
 options=$(env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS -u _JAVA_OPTIONS \
     java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -cp "$jar" io.tempo.launcher.ImageOptions \
     $limited "$JAVA_OPTS" "$JAVA_TOOL_OPTIONS $JDK_JAVA_OPTIONS $_JAVA_OPTIONS" "$@")
+# By default, glibc keeps freed memory in eight arenas for each processor of the host.
+export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-4}"
 IFS='
 '
 # shellcheck disable=SC2086 # one option a line

@@ -159,11 +159,16 @@ record JvmOptions(List<String> given, List<String> inherited) {
                     List.of("-Xms8m", readsBlocks ? "-XX:MaxRAMPercentage=25" : "-Xmx256m"));
         } else {
             if (limited && !has("-Xmx.*|-XX:Max(HeapSize|RAM).*")) {
-                options.add("-XX:MaxRAMPercentage=60");
+                options.add("-XX:MaxRAMPercentage=" + heapPercentage(memoryMegabytes()));
             }
             options.addAll(given);
         }
         return new JvmOptions(options, inherited).withDefaults(arguments);
+    }
+
+    /** Of a container's limit. A busy server takes up to 250 MiB beside its heap. */
+    private static int heapPercentage(long limitMegabytes) {
+        return limitMegabytes < 640 ? 50 : 60;
     }
 
     /** Of the machine, or the limit of the container. */
