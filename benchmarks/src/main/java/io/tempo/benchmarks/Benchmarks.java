@@ -4,6 +4,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ScopeType;
 
+import java.io.IOException;
+
 /** The entry point of {@code benchmarks.jar}: a subcommand for each figure of the manual. */
 @Command(
         name = "benchmarks",
@@ -30,7 +32,11 @@ public final class Benchmarks {
                 new CommandLine(new Benchmarks())
                         .setExecutionExceptionHandler(
                                 (failure, line, _) -> {
-                                    line.getErr().println(failure.getMessage());
+                                    line.getErr()
+                                            .println(
+                                                    failure instanceof IOException
+                                                            ? failure.getMessage()
+                                                            : failure);
                                     return 1;
                                 })
                         .execute(arguments));

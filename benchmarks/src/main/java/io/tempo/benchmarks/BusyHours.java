@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSpec;
@@ -129,7 +130,9 @@ record BusyHours(long startSeconds, long endSeconds, List<String> traceIds, Stri
                 for (BlockMeta meta : unmerged) {
                     inputs.add(store.open(meta));
                 }
-                store.publish(new BlockMerger(spec(), null, store::create).merge(inputs).meta());
+                BlockSpec merged =
+                        spec().withLineage(BlockLineage.of(unmerged, Instant.now(), Duration.ZERO));
+                store.publish(new BlockMerger(merged, null, store::create).merge(inputs).meta());
                 for (BlockMeta meta : unmerged) {
                     store.delete(TenantId.SINGLE_TENANT, meta.blockId());
                 }
