@@ -71,8 +71,18 @@ class WholeTraceFilterTest {
 
     private List<TraceId> search(String query, long maxBytes) throws IOException {
         TraceSelector traces = selector(query);
-TraceTable part = store.open(blocks.getFirst()).table(0);
-return WholeTraceFilter.of(traces, traces.filter(_ -> List.of()), store, blocks.subList(0, 1), blocks.subList(1, 4), maxBytes).dropped(part).stream().mapToObj(part::traceId).toList();
+        TraceTable part = store.open(blocks.getFirst()).table(0);
+        return WholeTraceFilter.of(
+                        traces,
+                        traces.filter(_ -> List.of()),
+                        store,
+                        blocks.subList(0, 1),
+                        blocks.subList(1, 4),
+                        maxBytes)
+                .dropped(part)
+                .stream()
+                .mapToObj(part::traceId)
+                .toList();
     }
 
     @Test
@@ -90,7 +100,8 @@ return WholeTraceFilter.of(traces, traces.filter(_ -> List.of()), store, blocks.
 
     @Test
     void onlyAFilterOfSingleSpansNeedsNoOtherPart() {
-        assertThat(selector("{ span.user = \"ann\" && duration > 1s }").needsWholeTraces()).isFalse();
+        assertThat(selector("{ span.user = \"ann\" && duration > 1s }").needsWholeTraces())
+                .isFalse();
         assertThat(
                         List.of(
                                 "{} | count() < 2",

@@ -24,8 +24,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The operations from the root to a span, and the attributes that they have, as some example
- * traces show them. A search can then select just these. Not thread-safe.
+ * The operations from the root to a span, and the attributes that they have, as some example traces
+ * show them. A search can then select just these. Not thread-safe.
  */
 final class ExamplePaths {
 
@@ -44,7 +44,9 @@ final class ExamplePaths {
     record Field(String key, String text, FieldRole role) {}
 
     /** Adds the operation of an error, for which there may be no example. */
-void add(ErrorKey error) { operations.add(Masks.operation(error.service(), error.operation())); }
+    void add(ErrorKey error) {
+        operations.add(Masks.operation(error.service(), error.operation()));
+    }
 
     /** Adds the path to a span, whose id is in hexadecimal digits. */
     void add(TracesData trace, String spanId) {
@@ -107,11 +109,13 @@ void add(ErrorKey error) { operations.add(Masks.operation(error.service(), error
     }
 
     /** The TraceQL stage that selects the service and the fields. */
-String select() {
-return fields().stream().map(field -> ", " + field.text()).collect(Collectors.joining("", " | select(resource.service.name", ")"));
-}
+    String select() {
+        return fields().stream()
+                .map(field -> ", " + field.text())
+                .collect(Collectors.joining("", " | select(resource.service.name", ")"));
+    }
 
-List<Field> fields() {
+    List<Field> fields() {
         return fields.values().stream()
                 .sorted(Comparator.comparing(Field::role))
                 .limit(MAX_FIELDS)

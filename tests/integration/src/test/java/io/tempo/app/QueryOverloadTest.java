@@ -51,7 +51,7 @@ final class QueryOverloadTest {
                     METRICS
                             + TestTempo.encode(
                                     "{} | histogram_over_time(duration) by"
-                                        + " (resource.k8s.pod.name)"),
+                                            + " (resource.k8s.pod.name)"),
                     "/api/search?limit=2000&spss=100&q="
                             + TestTempo.encode("{} | select(span.url.full, span.db.query.text)"),
                     "/api/search?q=" + TestTempo.encode("{ words(\"user-4711 orders\") }"),

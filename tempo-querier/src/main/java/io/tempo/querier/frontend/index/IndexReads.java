@@ -33,10 +33,10 @@ public final class IndexReads implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private final QueryAccount account;
- private final Reservation heads;
- private final long maxHeadBytes;
- private final Runnable check;
- private long headBytes;
+    private final Reservation heads;
+    private final long maxHeadBytes;
+    private final Runnable check;
+    private long headBytes;
 
     /** Work on one item that may read from the store. It may outlast the query. */
     @FunctionalInterface
@@ -75,9 +75,7 @@ public final class IndexReads implements AutoCloseable {
         heads.close();
     }
 
-    /**
-     * The result for each item, in their order.
-     */
+    /** The result for each item, in their order. */
     <T, R> List<Optional<R>> each(List<T> items, Read<T, R> read) throws InterruptedException {
         int count = items.size();
         AtomicReferenceArray<R> results = new AtomicReferenceArray<>(count);

@@ -17,7 +17,7 @@ public final class IndexedTags {
     private IndexedTags() {}
 
     /** Adds the names that indexes have, and takes those row groups out of the selection. */
-public static void collect(BlockSelection selection, SpanFilter filter, TagNames names)
+    public static void collect(BlockSelection selection, SpanFilter filter, TagNames names)
             throws InterruptedException {
         collect(
                 selection,
@@ -27,7 +27,7 @@ public static void collect(BlockSelection selection, SpanFilter filter, TagNames
     }
 
     /** Likewise for values. */
-public static void collect(BlockSelection selection, SpanFilter filter, TagValues values)
+    public static void collect(BlockSelection selection, SpanFilter filter, TagValues values)
             throws InterruptedException {
         collect(
                 selection,

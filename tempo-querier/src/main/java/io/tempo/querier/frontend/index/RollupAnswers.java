@@ -23,8 +23,8 @@ import java.util.concurrent.CancellationException;
 public final class RollupAnswers {
 
     private static final String TOO_COARSE = "the rollup lacks the resolution or a field";
-    
-private RollupAnswers() {}
+
+    private RollupAnswers() {}
 
     /** Adds to {@code all} what rollups can answer exactly, and notes that in the selection. */
     public static void add(MetricsPlan plan, BlockSelection selection, PartialSeries all)
@@ -40,7 +40,11 @@ private RollupAnswers() {}
         Sum sum = new Sum(all);
         List<Optional<Boolean>> outcomes;
         try {
-            outcomes = selection.read(work, each -> each.blocks.file(), each -> read(each, sum, selection.account()));
+            outcomes =
+                    selection.read(
+                            work,
+                            each -> each.blocks.file(),
+                            each -> read(each, sum, selection.account()));
         } finally {
             sum.close();
         }
@@ -69,14 +73,20 @@ private RollupAnswers() {}
     }
 
     private static boolean read(Work work, Sum sum, QueryAccount query) throws IOException {
- try (Reservation pages = query.reserve(Purpose.LOOKUP)) {
- pages.awaitSet(Purpose.LOOKUP, Math.max(1, work.batch.memoryBytes()), () -> {}, () -> !sum.isOpen());
+        try (Reservation pages = query.reserve(Purpose.LOOKUP)) {
+            pages.awaitSet(
+                    Purpose.LOOKUP,
+                    Math.max(1, work.batch.memoryBytes()),
+                    () -> {},
+                    () -> !sum.isOpen());
             if (sum.isOpen()) {
                 sum.add(work.blocks, work.batch.read());
             }
-        } catch (SeriesLimitException | MemoryRefusedException e) { sum.fail(e); } catch (CancellationException e) {
-// The query no longer waits for this batch.
-}
+        } catch (SeriesLimitException | MemoryRefusedException e) {
+            sum.fail(e);
+        } catch (CancellationException e) {
+            // The query no longer waits for this batch.
+        }
         return true;
     }
 

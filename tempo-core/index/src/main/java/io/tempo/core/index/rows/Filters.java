@@ -16,7 +16,8 @@ import java.util.List;
 /** Evaluates conditions on spans as a metrics query does. */
 public final class Filters {
 
-    private static final FieldExpression TRUE = new FieldExpression.Literal(Static.TRUE, Position.NONE);
+    private static final FieldExpression TRUE =
+            new FieldExpression.Literal(Static.TRUE, Position.NONE);
 
     private Filters() {}
 

@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Groups, exemplars or values as a table, so that the query engine evaluates filters and labels on them as
- * it does on spans. Each row is a span with its own trace and resource, and has only the columns
- * that were put in. Thread-safe once it is filled.
+ * Groups, exemplars or values as a table, so that the query engine evaluates filters and labels on
+ * them as it does on spans. Each row is a span with its own trace and resource, and has only the
+ * columns that were put in. Thread-safe once it is filled.
  */
 public final class RowTable implements TraceTable {
 
