@@ -174,7 +174,7 @@ final class BucketBenchmark implements Callable<Integer> {
                             "%2d %-34s %7d |      %s |      %s%n",
                             number, question.name(), first.results(), first.row(), again.row());
                 }
-                server.stop();
+                server.kill();
             }
         }
 

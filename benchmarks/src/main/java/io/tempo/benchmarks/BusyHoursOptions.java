@@ -47,7 +47,7 @@ final class BusyHoursOptions {
                     data,
                     (_, server, _, _) -> {
                         server.awaitIdle();
-                        System.out.printf("settled with %.1f CPU seconds%n", server.cpuSeconds());
+                        System.out.printf("settled with %.1f CPU seconds%n", server.stop());
                     });
         }
         Path copy = Files.createTempDirectory(folder, "bucket-");
@@ -72,7 +72,7 @@ final class BusyHoursOptions {
                 MeasuredServer server = setup.start()) {
             measurement.run(data, server, setup.api(), bucket);
             System.out.printf("peak resident memory %d MiB%n", server.peakMegabytes());
-            server.stop();
+            server.kill();
         }
         ServerSetup.delete(own);
     }

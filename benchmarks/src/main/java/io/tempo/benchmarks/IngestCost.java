@@ -43,7 +43,7 @@ final class IngestCost implements Callable<Integer> {
     private int rate = 10_000;
 
     @Option(names = "--seconds", description = "of sending")
-    private int seconds = 300;
+    private int seconds = 240;
 
     @Option(
             names = "--quiet",

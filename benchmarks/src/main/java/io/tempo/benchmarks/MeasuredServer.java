@@ -20,7 +20,9 @@ final class MeasuredServer implements AutoCloseable {
     /** A server that uses less than this share of a processor is idle. */
     private static final double IDLE = 0.05;
 
-    private static final int IDLE_SECONDS = 5;
+    /** Longer than a backend-worker pauses between two jobs. */
+    private static final int IDLE_SECONDS = 15;
+
     private static final int PATIENCE_SECONDS = 300;
 
     private final Process process;
@@ -115,7 +117,7 @@ final class MeasuredServer implements AutoCloseable {
         jvm.onExit().join();
     }
 
-    /** Waits until the server has been idle for a few seconds, for at most five minutes. */
+    /** Waits until the server has been idle for a while, for at most five minutes. */
     void awaitIdle() throws InterruptedException {
         double before = cpuSeconds();
         for (int waited = 0; waited < PATIENCE_SECONDS; waited += IDLE_SECONDS) {

@@ -88,6 +88,7 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
                 storage:
                   trace:
                     backend: s3
+                    blocklist_poll: 1m
                     wal:
                       path: wal
                     s3:

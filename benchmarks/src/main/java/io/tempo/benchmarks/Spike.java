@@ -40,7 +40,7 @@ final class Spike implements Callable<Integer> {
     private int clients = 12;
 
     @Option(names = "--seconds", description = "of the warm-up, of the calm and of the spike, each")
-    private int seconds = 60;
+    private int seconds = 40;
 
     @Option(names = "--own", description = "also ask the queries that Tempo lacks")
     private boolean own;
