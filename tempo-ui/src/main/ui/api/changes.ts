@@ -54,6 +54,8 @@ export interface CallNode {
 
 export interface SideFigures {
   sample: Sample;
+  /** As `sample.total`, without the weights of sampling thresholds. */
+  storedTraces: number;
   failedShare: number;
   medianMs: number;
   p95Ms: number;

@@ -7,7 +7,7 @@ import { ShareCard, withoutScope } from '../../parts/ShareCard';
 import { queryOf } from '../../query/conditions';
 import { useAnswer } from '../../state/answer';
 import { linkTo, type View } from '../../state/url';
-import { attributesOf, LEAST_EVIDENCE, operationsOf, type AttributeDifference } from './attributes';
+import { attributesOf, LEAST_EVIDENCE, type AttributeDifference } from './attributes';
 
 const AT_FIRST = 6;
 const MOST = 60;
@@ -24,10 +24,7 @@ interface Props {
 /** The attributes in which the two sides differ, in the operations that changed. */
 export function DifferingAttributes({ changes, sides, overlap, view }: Props) {
   const [all, setAll] = useState(false);
-  const { value, failure, running } = useAnswer(
-    (signal) => attributesOf(sides, overlap, operationsOf(changes), signal),
-    [changes],
-  );
+  const { value, failure, running } = useAnswer((signal) => attributesOf(sides, overlap, changes, signal), [changes]);
   const found = value?.slice(0, MOST) ?? [];
   const shown = all ? found : found.filter(({ isTelling }) => isTelling).slice(0, AT_FIRST);
   return (

@@ -1,4 +1,4 @@
-import type { CallFigures, CallNode, Changes, Side, SideFigures, Sides } from '../../api/changes';
+import type { CallNode, Changes, Side, Sides } from '../../api/changes';
 import { valuesOf } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
 import { conditionsOf, conditionText, type Condition } from '../../query/conditions';
@@ -11,8 +11,6 @@ export interface Operation {
   name: string;
   /** Select its spans. */
   conditions: Condition[];
-  /** How many requests have it on the side with fewer, about. */
-  requests?: number;
 }
 
 /** An attribute of one operation in which the two sides differ. */
@@ -31,8 +29,8 @@ const MOST_FINDINGS = 3;
 const MOST_OPERATIONS = 6;
 /** A value that is not among this many most frequent values of a side has a share of at most 2%. */
 const MOST_VALUES = 50;
-/** So many requests of a side tell a share within 2%; of more, a subset is compared. */
-const ENOUGH_REQUESTS = 2500;
+/** Where both sides have many more traces, a subset is compared, so that the cost does not grow with the range. */
+const ENOUGH_TRACES = 10_000;
 
 /** Many values are compared, so that a few differ by chance despite the test of each. */
 export const LEAST_EVIDENCE = 0.05;
@@ -50,8 +48,7 @@ const PREFERRED = [
 ];
 
 /** The operations of the first findings with the entry spans above them, which have the request's parameters; else the busiest roots. */
-export function operationsOf(changes: Changes): Operation[] {
-  const { findings, tree } = changes;
+function operationsOf({ findings, tree }: Changes): Operation[] {
   const nodes = new Map(tree.map((node) => [node.id, node]));
   const operations = new Map<string, Operation>();
   const add = ({ service, operation: name, current, baseline }: CallNode, filter = '') => {
@@ -62,8 +59,7 @@ export function operationsOf(changes: Changes): Operation[] {
     ].map(([field, text]) => ({ field: field!, operator: '=', value: JSON.stringify(text) }));
     if (current && baseline && !operations.has(key)) {
       const own = conditionsOf(filter)?.filter(({ field }) => field !== 'status');
-      const requests = Math.min(estimate(current, changes.current), estimate(baseline, changes.baseline));
-      operations.set(key, { service, name, conditions: own?.length ? own : named, requests });
+      operations.set(key, { service, name, conditions: own?.length ? own : named });
     }
   };
   for (const finding of findings.slice(0, MOST_FINDINGS)) {
@@ -81,15 +77,6 @@ export function operationsOf(changes: Changes): Operation[] {
   return [...operations.values()].slice(0, MOST_OPERATIONS);
 }
 
-function estimate({ requests }: CallFigures, { sample }: SideFigures): number {
-  return (requests * sample.total) / Math.max(1, sample.traces);
-}
-
-/** The hint that bounds the cost of a comparison, however long the range is. */
-function subsetOf(requests = 0): string {
-  return requests > 2 * ENOUGH_REQUESTS ? ` with (subset=${(ENOUGH_REQUESTS / requests).toFixed(9)})` : '';
-}
-
 /**
  * Compares the spans of each operation on the two sides. Among all spans, the name and the fields correlated with it
  * would differ most, which the findings already say.
@@ -99,12 +86,14 @@ function subsetOf(requests = 0): string {
 export async function attributesOf(
   sides: Sides,
   overlap: boolean,
-  operations: Operation[],
+  changes: Changes,
   signal: AbortSignal,
 ): Promise<AttributeDifference[]> {
-  const count = ({ query, range }: Side, { conditions, requests }: Operation) =>
+  const share = ENOUGH_TRACES / Math.min(changes.current.storedTraces, changes.baseline.storedTraces);
+  const hints = share < 0.5 ? ` with (subset=${share.toFixed(9)})` : '';
+  const count = ({ query, range }: Side, { conditions }: Operation) =>
     valuesOf(
-      `${inTracesOf(query, conditions.map(conditionText).join(' && '))} | compare({ true }, ${MOST_VALUES})${subsetOf(requests)}`,
+      `${inTracesOf(query, conditions.map(conditionText).join(' && '))} | compare({ true }, ${MOST_VALUES})${hints}`,
       range,
       signal,
     );
@@ -119,7 +108,7 @@ export async function attributesOf(
     wordsOf(query).map(({ text }) => text),
   );
   return ranked(
-    await Promise.all(operations.map(compare)),
+    await Promise.all(operationsOf(changes).map(compare)),
     current!.filter((word) => !baseline!.includes(word)),
   );
 }

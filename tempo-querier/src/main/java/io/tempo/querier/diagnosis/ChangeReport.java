@@ -54,6 +54,7 @@ public record ChangeReport(
     /**
      * One of the two selections.
      *
+     * @param storedTraces as the total of the sample, without the weights of sampling thresholds
      * @param typicalTraceID of median duration among the requests that succeeded; "" if none did
      */
     public record Side(
@@ -61,6 +62,7 @@ public record ChangeReport(
             long startUnixMs,
             long endUnixMs,
             SampleSize sample,
+            long storedTraces,
             double failedShare,
             double medianMs,
             double p95Ms,

@@ -157,6 +157,7 @@ public final class Changes {
                 selection.startSeconds() * 1000,
                 selection.endSeconds() * 1000,
                 traffic.size(),
+                traffic.storedTraces(),
                 Figures.rounded(failed / Math.max(1, traffic.requests())),
                 Figures.rounded(Figures.quantile(traces, millis, 0.5)),
                 Figures.rounded(Figures.quantile(traces, millis, 0.95)),

@@ -68,6 +68,10 @@ final class Traffic {
         return traces().stream().mapToDouble(WeightedTrace::weight).sum();
     }
 
+    long storedTraces() {
+        return uniform.size().total();
+    }
+
     SampleSize size() {
         long total = Math.round(requests());
         return new SampleSize(

@@ -10,6 +10,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SeriesTask;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -31,6 +32,7 @@ final class SeriesMerger implements Merger {
     private final SeriesTask task;
     private final int maxSeries;
     private final PartialSeries all;
+    private final List<String> warnings = new ArrayList<>();
 
     /** The answer has at most {@code maxSeries} series; 0 for no limit. */
     SeriesMerger(QuerySession session, SeriesTask task, int maxSeries) {
@@ -78,7 +80,7 @@ final class SeriesMerger implements Merger {
         if (bytes > limit) {
             addRollups(selection);
             if (selection.hasAnswers()) {
-                session.lacks(
+                warnings.add(
                         "in over %d MiB of blocks, traces that are split between blocks count part by part; a shorter time range is exact"
                                 .formatted(limit >> 20));
             }
@@ -119,7 +121,7 @@ final class SeriesMerger implements Merger {
                 shown,
                 fromInterval,
                 truncated,
-                all.warnings(),
+                Stream.concat(warnings.stream(), all.warnings().stream()).toList(),
                 session.work());
     }
 
