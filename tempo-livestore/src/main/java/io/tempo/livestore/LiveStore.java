@@ -55,6 +55,10 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     private final LiveContext context;
     private final LocalBlocks.ObjectStores localObjects;
     private final TaskQueue tasks;
+
+    /** Apart from the writing of blocks, which must go on freeing memory while a bucket hangs. */
+    private final TaskQueue uploads;
+
     private final FinishedLogs finishedLogs;
     private final LiveTenants tenants;
     private final DiskGuard disk;
@@ -115,7 +119,8 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         this.settings = settings;
         this.backend = backend;
         this.localObjects = seams.localObjects();
-        this.tasks = new TaskQueue(settings.completeBlockConcurrency());
+        this.tasks = new TaskQueue("live-store-blocks", settings.completeBlockConcurrency());
+        this.uploads = new TaskQueue("live-store-uploads", settings.completeBlockConcurrency());
         long reserve = settings.maxBlockBytes() * settings.completeBlockConcurrency();
         this.context =
                 new LiveContext(
@@ -138,7 +143,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                                                 finishedLogs)));
         this.disk = new DiskGuard(seams.usableDiskBytes(), reserve);
         this.capacity = new Capacity(context, tenants);
-        context.metrics().watch(tasks, context.memory());
+        context.metrics().watch(() -> tasks.pending() + uploads.pending(), context.memory());
         this.timers = seams.timers();
         this.sweeps =
                 new PeriodicTask(
@@ -334,7 +339,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         Instant now = context.clock().instant();
         for (LocalBlock block : tenant.blocks().all()) {
             if (!tenant.blocks().isCopied(block) && block.retry.claim(now)) {
-                tasks.submit(block.isSmall(), () -> copy(tenant, block));
+                uploads.submit(block.isSmall(), () -> copy(tenant, block));
             }
         }
     }
@@ -363,7 +368,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             metrics.flushDuration.record(System.nanoTime() - start, TimeUnit.NANOSECONDS);
         } catch (IOException | RuntimeException | Error e) {
             // Any failure must end in postpone(), or the block stays claimed and is never retried.
-            if (tasks.isClosed()) {
+            if (uploads.isClosed()) {
                 LOG.info("Block {} will be copied to object storage after the next start", id);
                 return;
             }
@@ -498,7 +503,10 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
 
     /** Waits until no block is being written or copied, or is due to be. */
     boolean awaitIdle(Duration most) throws InterruptedException {
-        return tasks.awaitIdle(most);
+        long deadline = System.nanoTime() + most.toNanos();
+        // In this order, since a written block is queued for its upload.
+        return tasks.awaitIdle(most)
+                && uploads.awaitIdle(Duration.ofNanos(deadline - System.nanoTime()));
     }
 
     // ---- stop ----
@@ -538,7 +546,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             // Segments that were cut before the flush may have carried traces over to new heads.
             tenants.all().forEach(tenant -> tenant.cut(CutReason.IMMEDIATE));
             submitDue();
-            return tasks.awaitIdle(Duration.ofNanos(deadline - System.nanoTime()));
+            return awaitIdle(Duration.ofNanos(deadline - System.nanoTime()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
@@ -550,6 +558,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         running = false;
         endTimer();
         tasks.close();
+        uploads.close();
         synchronized (this) {
             if (directoryLock != null) {
                 if (blocks != null) {

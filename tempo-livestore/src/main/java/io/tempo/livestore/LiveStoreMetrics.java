@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
@@ -120,8 +121,8 @@ final class LiveStoreMetrics {
     }
 
     /** Begins to measure what is not told but asked. */
-    void watch(TaskQueue queue, LiveMemory memory) {
-        gauge("tempo_live_store_complete_queue_length", queue::pending);
+    void watch(IntSupplier queuedBlocks, LiveMemory memory) {
+        gauge("tempo_live_store_complete_queue_length", queuedBlocks::getAsInt);
         gauge("tempo_live_store_memory_bytes", memory::used);
         gauge("tempo_live_store_memory_limit_bytes", memory::limit);
     }

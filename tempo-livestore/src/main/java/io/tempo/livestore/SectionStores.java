@@ -55,7 +55,7 @@ public final class SectionStores implements AutoCloseable {
             LocalBlocks.ObjectStores objects) {
         this.lockedDirectory = settings.walPath();
         this.objects = objects;
-        this.tasks = new TaskQueue(settings.completeBlockConcurrency());
+        this.tasks = new TaskQueue("live-store-blocks", settings.completeBlockConcurrency());
         this.context =
                 new LiveContext(
                         settings.withWalPath(settings.walPath().resolve(DIRECTORY)),
@@ -63,7 +63,7 @@ public final class SectionStores implements AutoCloseable {
                         clock,
                         new LiveStoreMetrics(registry),
                         new LiveMemory(settings.memoryLimitBytes()));
-        context.metrics().watch(tasks, context.memory());
+        context.metrics().watch(tasks::pending, context.memory());
         this.sweeps =
                 new PeriodicTask(
                         "live-store-sweep",

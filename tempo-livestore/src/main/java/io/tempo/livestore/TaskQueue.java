@@ -14,7 +14,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A few threads that write and copy blocks. Small and large blocks take turns, so that thousands of
+ * A few threads that write or copy blocks. Small and large blocks take turns, so that thousands of
  * quiet tenants do not delay a busy one until its memory is full. Thread-safe.
  */
 final class TaskQueue {
@@ -27,11 +27,11 @@ final class TaskQueue {
     private boolean smallIsNext;
     private int pending;
 
-    TaskQueue(int concurrency) {
+    TaskQueue(String name, int concurrency) {
         threads =
                 Executors.newFixedThreadPool(
                         concurrency,
-                        Thread.ofPlatform().daemon().name("live-store-blocks-", 0).factory());
+                        Thread.ofPlatform().daemon().name(name + "-", 0).factory());
     }
 
     /** Runs a task soon; not at all if the queue was closed. */

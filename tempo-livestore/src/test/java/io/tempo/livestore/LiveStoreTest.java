@@ -3,7 +3,6 @@ package io.tempo.livestore;
 import static io.tempo.livestore.LiveStoreKit.TENANT;
 import static io.tempo.livestore.LiveStoreKit.assertEachOnce;
 import static io.tempo.livestore.LiveStoreKit.keys;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,6 +19,7 @@ import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.Traces;
 import io.tempo.livestore.wal.WalFile;
 
@@ -475,6 +475,27 @@ class LiveStoreTest {
         }
         assertThat(refused).isPositive();
         assertEachOnce(kit.everywhere(), taken);
+    }
+
+    @Test
+    void takesSpansWhileObjectStorageHangs() throws Exception {
+        kit.settings = kit.settings(1 << 20, 4_000_000, 64 << 20);
+        kit.start();
+        CountDownLatch answers = new CountDownLatch(1);
+        kit.objects.failWhen((_, _) -> await(answers));
+        LoadShape shape = new LoadShape(3);
+        Set<LiveStoreKit.SpanKey> taken = new HashSet<>();
+        try {
+            for (int i = 0; i < 200; i++) {
+                byte[] request = shape.request(i, 1_777_636_800_000_000_000L);
+                Eventually.passes("the request is taken", () -> kit.push(request));
+                taken.addAll(keys(request));
+            }
+            assertEachOnce(kit.recent(), taken);
+        } finally {
+            answers.countDown();
+        }
+        assertThat(kit.store.stop(LiveStoreKit.LONG)).isTrue();
     }
 
     private static void await(CountDownLatch latch) throws IOException {
