@@ -1,6 +1,5 @@
 package io.tempo.querier;
 
-import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.recent.RecentPart;
@@ -92,20 +91,20 @@ public final class Querier implements JobRunner {
             }
             case Task.OfParts<?> task ->
                     throw new IllegalArgumentException(task + " cannot be asked of blocks");
-            case Task.OfTraces<?> task -> {
-                Scope scope = narrowed(job.scope(), task, running);
-                yield TraceRun.of(task, running, scheduler, run -> visit(run, scope));
-            }
+            case Task.OfTraces<?> task ->
+                    TraceRun.of(
+                            task,
+                            running,
+                            scheduler,
+                            run -> visit(run, narrowed(job.scope(), run)));
         };
     }
 
-    /** In a bucket, asking one bloom filter after the other would take a request's time each. */
-    private Scope narrowed(Scope scope, Task.OfTraces<?> task, JobResources job) {
+    private Scope narrowed(Scope scope, TraceRun run) {
         if (!inBucket || !(scope instanceof Scope.Places places)) {
             return scope;
         }
-        List<BlockMeta> candidates = new BloomLookups(store).candidates(places.blocks(), task, job);
-        return new Scope.Places(places.recent(), candidates);
+        return new Scope.Places(places.recent(), run.lookUp(store, places.blocks()));
     }
 
     private List<Place> places(Scope.Shares all, JobControl control, Unreadable unreadable) {

@@ -91,6 +91,22 @@ final class TraceRun {
         return messageBytes - messageBytes / 8;
     }
 
+    /** Asks blocks in parallel; returns those that still have to be visited. */
+    List<BlockMeta> lookUp(BlockStore store, List<BlockMeta> blocks) {
+        List<TraceId> ids =
+                switch (task) {
+                    case Task.FindTraces find -> find.ids();
+                    case Task.ReadTrace read -> List.of(read.id());
+                    case Task.ReadOutline read -> List.of(read.id());
+                };
+        BlockLookups.Found found = new BlockLookups(store).find(blocks, ids, job);
+        if (task instanceof Task.FindTraces) {
+            places.addAll(found.places());
+            return found.unknown();
+        }
+        return blocks.stream().filter(found::mayHaveAny).toList();
+    }
+
     void visit(RecentPart part) {
         switch (part) {
             case LivePart live -> look((id, wanted) -> find(live, id, wanted));

@@ -29,7 +29,7 @@ final class TraceLocator {
     private final AtomicReferenceArray<TraceId> firstIds;
 
     /** The block's index; null until it was asked for. */
-    private volatile IndexState index;
+    private IndexState index;
 
     /** Where a trace lies. */
     record Row(int rowGroup, int row) {}
@@ -172,7 +172,7 @@ final class TraceLocator {
     }
 
     /** The index, read at the first call; null if it is of no use. */
-    private BlockIndex index() {
+    private synchronized BlockIndex index() {
         IndexState state = index;
         if (state == null) {
             BlockIndex read = null;
