@@ -34,8 +34,8 @@ final class PartsRun {
 
     private static final long MAX_BYTES = 8 << 20;
 
-    /** Reserved for the ids of a place that are in memory at a time: those of a row group. */
-    private static final long PLACE_BYTES = 256 << 10;
+    /** Reserved for the ids of a place that are in memory at a time: of two row groups. */
+    private static final long PLACE_BYTES = 512 << 10;
 
     private static final int MAX_RESERVED_PLACES = 64;
 

@@ -10,6 +10,8 @@ import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.MemoryBlock;
@@ -184,6 +186,22 @@ final class BucketScanTest {
         Scan scan = scan(FrontendKit.search(query, 20));
         assertThat(scan.waits()).isEqualTo(waits);
         assertThat(scan.bytes()).isLessThan(2_000);
+    }
+
+    @Test
+    void someTracesNeedNoCacheForWhatWasReadAhead() throws IOException {
+        MemoryBlock block = MemoryBlock.golden("vParquet5").inBucket();
+        BlockMeta meta = BlockMetaJson.read(block.object("meta.json"), "meta.json");
+        BlockReader reader = BlockReader.open(meta, block, new ColumnCache(0));
+        TraceIds ids = reader.traceIds(0).slice(3, 7);
+        Waits waits = new Waits();
+        TraceTable some = reader.tables(ids, waits).getFirst();
+        some.readAhead(List.of(TraceTable.NumberField.TRACE_START));
+        int ahead = waits.count;
+
+        assertThat(some.numbers(TraceTable.NumberField.TRACE_START)[3]).isBetween(START, END);
+        assertThat(some.select(1, 2).traceId(1)).isEqualTo(ids.get(2));
+        assertThat(waits.count).isEqualTo(ahead);
     }
 
     @Test

@@ -15,11 +15,12 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Optional;
+import java.util.function.IntUnaryOperator;
 
 /**
  * Some rows (traces) of one row group, and how to get at their leaves. Nothing is kept but {@link
- * #structure}; that of a whole row group, and some {@link #spanStarts}, stay in the file's cache.
- * Not thread-safe.
+ * #structure} and the trace ids; those of a whole row group, and some {@link #spanStarts}, stay in
+ * the file's cache. Not thread-safe.
  */
 public final class RowRange {
 
@@ -37,6 +38,7 @@ public final class RowRange {
     private final boolean whole;
     private final SeenLevels levels = new SeenLevels();
     private Structure structure;
+    private long[] knownIds;
 
     /** Every span has a kind, and no other leaf with these levels is much smaller. */
     private int structureLeaf;
@@ -92,7 +94,12 @@ public final class RowRange {
 
     /** Likewise, single ones in ascending order. */
     RowRange select(int... rows) {
-        return new RowRange(schema, file, name, rowGroup, selected.select(rows));
+        RowRange some = new RowRange(schema, file, name, rowGroup, selected.select(rows));
+        if (knownIds != null) {
+            // The cache may have lost them by the time they are needed.
+            some.knownIds = some.pickIds(knownIds, row -> rows[row]);
+        }
+        return some;
     }
 
     /** Whether the version has the leaf and its chunk may hold a value; reads nothing. */
@@ -414,20 +421,30 @@ public final class RowRange {
 
     /** As {@link #traceIds}, which nobody may change; those of a whole row group are cached. */
     long[] cachedTraceIds() throws IOException {
+        if (knownIds != null) {
+            return knownIds;
+        }
         long[] all = keptTraceIds();
-        if (all == null) {
-            long[] ids = traceIds();
+        if (all != null) {
+            knownIds = whole ? all : pickIds(all, selected::get);
+        } else {
+            knownIds = traceIds();
             if (whole) {
-                file.keep(Kind.TRACE_IDS, ~rowGroup, ids, (long) Long.BYTES * ids.length);
+                file.keep(Kind.TRACE_IDS, ~rowGroup, knownIds, (long) Long.BYTES * knownIds.length);
             }
-            return ids;
         }
-        if (whole) {
-            return all;
-        }
-        long[] ids = new long[2 * rows()];
-        Arrays.setAll(ids, half -> all[2 * selected.get(half / 2) + half % 2]);
-        return ids;
+        return knownIds;
+    }
+
+    private long[] pickIds(long[] from, IntUnaryOperator positionOfRow) {
+        long[] picked = new long[2 * rows()];
+        Arrays.setAll(picked, half -> from[2 * positionOfRow.applyAsInt(half / 2) + half % 2]);
+        return picked;
+    }
+
+    /** Whether {@link #cachedTraceIds} would read nothing. */
+    boolean hasTraceIds() {
+        return knownIds != null || keptTraceIds() != null;
     }
 
     /** The cached ids of the row group, or null. Single pages have the keys from 0 on. */

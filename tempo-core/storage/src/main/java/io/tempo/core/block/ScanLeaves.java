@@ -79,7 +79,7 @@ final class ScanLeaves {
             case StringField field -> ahead.addRequired(leaf(schema, field));
             case TableColumn.Derived.STRUCTURE -> ahead.addStructure();
             case TableColumn.Derived.TRACE_IDS ->
-                    ahead.add(rows.keptTraceIds() == null ? schema.traceId : -1);
+                    ahead.add(rows.hasTraceIds() ? -1 : schema.traceId);
             case TableColumn.Derived.SERVICE_STATS ->
                     ahead.add(
                             schema.serviceStatsName,

@@ -71,7 +71,10 @@ final class TraceLocator {
 
     /** The ids of a row group. */
     TraceIds ids(int rowGroup) throws IOException {
-        RowRange all = range(rowGroup, 0, file.rows(rowGroup));
+        return ids(range(rowGroup, 0, file.rows(rowGroup)));
+    }
+
+    private TraceIds ids(RowRange all) throws IOException {
         try {
             return TraceIds.ofSorted(all.cachedTraceIds());
         } catch (IllegalArgumentException e) {
@@ -85,7 +88,8 @@ final class TraceLocator {
         for (int next = 0; next < wanted.size() && file.rowGroupCount() > 0; ) {
             TraceId first = wanted.get(next);
             int rowGroup = onlyRowGroup(first);
-            TraceIds ids = ids(rowGroup);
+            RowRange all = range(rowGroup, 0, file.rows(rowGroup), gate);
+            TraceIds ids = ids(all);
             if (!spans(ids, first)) {
                 next++;
                 continue;
@@ -93,7 +97,7 @@ final class TraceLocator {
             TraceIds here = wanted.between(first, ids.last());
             int[] rows = here.stream().mapToInt(ids::indexOf).filter(row -> row >= 0).toArray();
             if (rows.length > 0) {
-                found.add(range(rowGroup, 0, ids.size(), gate).select(rows));
+                found.add(all.select(rows));
             }
             next += here.size();
         }
@@ -204,7 +208,7 @@ final class TraceLocator {
 
     private ColumnBounds bounds(int rowGroup) throws IOException {
         try {
-            return file.bounds(rowGroup, schema.traceId);
+            return file.share().bounds(rowGroup, schema.traceId);
         } catch (IOException e) {
             throw new IOException(
                     name + ": row group " + rowGroup + ", column TraceID: " + e.getMessage(), e);

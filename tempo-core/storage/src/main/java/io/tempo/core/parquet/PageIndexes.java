@@ -25,12 +25,16 @@ final class PageIndexes {
     private final KeptParts kept;
     private final int leaves;
 
+    /** A full cache may drop them between two columns of one scan. */
+    private volatile OffsetIndexes lastUsed;
+
     /**
      * The offset indexes of a row group: as read, and those that were needed, parsed.
      *
      * @param parsed per leaf
      */
-    private record OffsetIndexes(Fetcher.Slice bytes, AtomicReferenceArray<PageOffsets> parsed) {
+    private record OffsetIndexes(
+            int group, Fetcher.Slice bytes, AtomicReferenceArray<PageOffsets> parsed) {
 
         /** Heap bytes held once all are parsed, about: a page takes 16, and 8 or more as read. */
         long memoryBytes() {
@@ -54,6 +58,7 @@ final class PageIndexes {
             return parse(
                     chunk, fetcher.fetch(chunk, chunk.offsetIndex(), chunk.offsetIndexLength()));
         }
+        lastUsed = ofGroup;
         PageOffsets known = ofGroup.parsed.get(chunk.leaf().ordinal());
         if (known == null) {
             known = parse(chunk, ofGroup.bytes);
@@ -75,7 +80,10 @@ final class PageIndexes {
     /** The offset indexes of a row group; null if they are too far from each other. */
     private OffsetIndexes offsetsOfGroup(int group, ChunkMeta chunk, Fetcher fetcher)
             throws IOException {
-        OffsetIndexes known = kept.get(Kind.OFFSET_INDEX, group, OffsetIndexes.class);
+        OffsetIndexes known = lastUsed;
+        if (known == null || known.group != group) {
+            known = kept.get(Kind.OFFSET_INDEX, group, OffsetIndexes.class);
+        }
         if (known != null) {
             return known;
         }
@@ -92,6 +100,7 @@ final class PageIndexes {
         }
         OffsetIndexes read =
                 new OffsetIndexes(
+                        group,
                         fetcher.fetch(chunk, start, end - start),
                         new AtomicReferenceArray<>(leaves));
         kept.put(Kind.OFFSET_INDEX, group, read, read.memoryBytes());

@@ -68,8 +68,7 @@ public final class SplitFinder {
 
     /** Returns whether all ids were compared. */
     private boolean merge(long maxParts) throws IOException {
-        Concurrently.forEach(cursors, CONCURRENT_READS, Cursor::readRuns);
-        cursors.forEach(Cursor::advance);
+        advance(cursors);
         List<Cursor> holders = new ArrayList<>();
         while (ahead.size() > 1 && parts < maxParts) {
             TraceId id = ahead.element().id;
@@ -80,9 +79,23 @@ public final class SplitFinder {
             if (holders.size() > 1) {
                 add(id, holders);
             }
-            holders.forEach(Cursor::advance);
+            advance(holders);
         }
         return ahead.size() <= 1;
+    }
+
+    private void advance(List<Cursor> some) throws IOException {
+        for (Cursor cursor : some) {
+            cursor.advance();
+        }
+    }
+
+    /** Ids are spread evenly, so when one place needs its next run, others soon will. */
+    private void readAhead() throws IOException {
+        Concurrently.forEach(
+                cursors.stream().filter(Cursor::needsRuns).toList(),
+                CONCURRENT_READS,
+                Cursor::readRuns);
     }
 
     private void add(TraceId id, List<Cursor> holders) {
@@ -117,11 +130,15 @@ public final class SplitFinder {
             return other != this && Place.areNear(times, other.times);
         }
 
+        boolean needsRuns() {
+            return unread.isEmpty() && hasMoreRuns;
+        }
+
         /** Enters the queue with the next id, if there is one. */
-        void advance() {
+        void advance() throws IOException {
             while (position == run.size()) {
-                if (unread.isEmpty() && hasMoreRuns) {
-                    readRuns();
+                if (needsRuns()) {
+                    readAhead();
                 }
                 if (unread.isEmpty()) {
                     return;
