@@ -121,6 +121,13 @@ public final class TagNames {
 
     private void collect(TraceTable table, SpanSelection selection, AttributeScope scope) {
         Bits owners = selection.isEverything() ? null : selection.owners(scope);
+        if (owners != null) {
+            table.readAhead(
+                    table.attributeKeys(scope).stream()
+                            .filter(key -> !knows(scope, key))
+                            .map(key -> new TableColumn.Attribute(scope, key, true))
+                            .toList());
+        }
         for (String key : table.attributeKeys(scope)) {
             if (isFull()) {
                 return;
