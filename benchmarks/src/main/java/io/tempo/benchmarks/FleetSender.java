@@ -43,7 +43,8 @@ final class FleetSender {
         LongAdder refusals = new LongAdder();
         List<Future<Long>> pushes = new ArrayList<>();
         long spans = 0;
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        // Virtual threads could queue behind the bucket's, which is not the server's latency.
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
             for (BusyFleet.Request next = fleet.next(); next != null; next = fleet.next()) {
                 byte[] body = next.body();
                 spans += next.spans();
