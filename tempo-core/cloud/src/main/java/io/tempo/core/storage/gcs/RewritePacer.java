@@ -27,9 +27,21 @@ final class RewritePacer {
     /** Sends a request that writes an object, once that is allowed. */
     <T> T write(String name, GcsFailures.Call<T> request) throws BucketException {
         await(name);
-        T result = GcsFailures.send(request);
+        try {
+            T result = GcsFailures.send(request);
+            changed(name);
+            return result;
+        } catch (BucketException e) {
+            if (e.kind() == BucketException.Kind.TRANSIENT) {
+                // Perhaps only the response was lost.
+                changed(name);
+            }
+            throw e;
+        }
+    }
+
+    private void changed(String name) {
         due.put(name, System.nanoTime() + interval.toNanos());
-        return result;
     }
 
     /** Waits until an object may change. */

@@ -22,6 +22,7 @@ import io.tempo.core.storage.bucket.BucketStoreContract;
 import io.tempo.core.storage.lease.Lease;
 import io.tempo.core.storage.lease.SharedState;
 import io.tempo.core.testing.S3Faults;
+import io.tempo.core.testing.S3Faults.Fate;
 import io.tempo.core.testing.S3Faults.Refusal;
 
 import org.junit.jupiter.api.Test;
@@ -98,6 +99,17 @@ class GcsObjectStoreTest extends BucketStoreContract {
                                 .filter(_ -> first.getAndSet(false)));
         store.put("x", new byte[1]);
         assertThat(store.get("x")).hasSize(1);
+    }
+
+    @Test
+    void theRetryOfAWriteWhoseResponseWasLostIsSpacedToo() throws IOException {
+        backoff = new BackoffConfig(Duration.ofMillis(500), Duration.ofMillis(500));
+        bucket = newBucket();
+        useProxy(PATIENCE, "");
+        AtomicInteger requests = new AtomicInteger();
+        faults.when(_ -> requests.incrementAndGet() == 1 ? Fate.ANSWER_IS_LOST : Fate.PASSES);
+        store.put("x", new byte[1]);
+        assertThat(requests).hasValue(2);
     }
 
     @Test
