@@ -26,6 +26,12 @@ final class IndexParts {
     static final List<IndexPart> ALL =
             List.of(new TimesPart(), new RollupPart(), new ValuesPart(), new FlatTablePart());
 
+    /** A quarter, less a margin for the heads and for a day file's longer row group numbers. */
+    private static final double SHARE_OF_BLOCK = 0.24;
+
+    /** Row groups count as at least this large, so that small blocks have whole indexes too. */
+    private static final long LEAST_ROW_GROUP_BYTES = 1 << 20;
+
     private IndexParts() {}
 
     /** Writes the index of a block; returns its size. Reads one row group at a time. */
@@ -42,7 +48,8 @@ final class IndexParts {
         // Two parts have large builders.
         List<IndexPart.Builder> builders =
                 ALL.stream().map(part -> part.builder(block, memoryBytes / 2)).toList();
-        IndexWriter writer = new IndexWriter(out, cancelled);
+        long blockBytes = Math.max(meta.size(), rowGroups * LEAST_ROW_GROUP_BYTES);
+        IndexWriter writer = new IndexWriter(out, (long) (SHARE_OF_BLOCK * blockBytes), cancelled);
         try (Closer closer = Closer.create()) {
             builders.forEach(closer::register);
             for (int rowGroup = 0; rowGroup < rowGroups; rowGroup++) {
@@ -51,7 +58,9 @@ final class IndexParts {
                 }
                 IndexPart.addRowGroup(builders, rowGroup, block.table(rowGroup), writer);
             }
-            for (IndexPart.Builder builder : builders) {
+            // Flat tables and needles have kept to shares of their row groups. The listed values,
+            // and then the rollup, get no more than is left.
+            for (IndexPart.Builder builder : builders.reversed()) {
                 builder.write(writer);
             }
         } catch (UncheckedIOException e) {

@@ -19,6 +19,8 @@ import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -59,6 +61,10 @@ final class IndexStoreTest {
                     .attribute("id", number + "-" + span)
                     .end();
         }
+        return store(number, out);
+    }
+
+    private BlockMeta store(int number, TestSpans out) throws IOException {
         UUID id = new UUID(0, number);
         return BlockWriter.write(
                 out.columns(),
@@ -101,6 +107,48 @@ final class IndexStoreTest {
             assertThat(matching(index, "{ span.id = `1-" + span + "` }")).hasSize(1);
         }
         assertThat(indexes.survey(TENANT).entries()).containsExactly(index);
+    }
+
+    /** A block that fills every part of its index, and has little else. */
+    private BlockMeta demandingBlock(int number, int spans, int rareKeys) throws IOException {
+        Random random = new Random(number);
+        TestSpans out = new TestSpans();
+        for (int span = 0; span < spans; span++) {
+            out.begin(1 + span / 10, 1 + span, 0)
+                    .name("operation " + random.nextInt(900))
+                    .time(1 + random.nextLong(3_600_000_000_000L), 1L << random.nextInt(34))
+                    .attribute("id", number + "-" + span)
+                    .attribute("id." + span % 20, random.nextLong(1L << 32))
+                    .attribute("listed." + span % 30, noise(number + 7 * (span % 3000), 30));
+            for (int flag = 0; flag < 6; flag++) {
+                out.attribute("flag." + flag, random.nextLong(200));
+            }
+            if (span < rareKeys) {
+                out.attribute(noise(random.nextInt(), 150), true);
+            }
+            out.end();
+        }
+        return store(number, out);
+    }
+
+    private static String noise(int seed, int bytes) {
+        byte[] noise = new byte[bytes];
+        new Random(seed).nextBytes(noise);
+        return Base64.getEncoder().encodeToString(noise);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30000, 0", "60000, 0", "30000, 900", "9000, 4500"})
+    void allIndexFilesStayUnderAQuarterOfTheirBlocks(int spans, int rareKeys) throws IOException {
+        BlockMeta first = demandingBlock(1, spans, rareKeys);
+        BlockMeta second = demandingBlock(2, spans, rareKeys);
+        long ofBlocks = index(first).size() + index(second).size();
+        IndexEntry day = day(first, second);
+
+        assertThat(first.size()).isGreaterThan(1 << 20);
+        assertThat(ofBlocks + day.size()).isLessThan((first.size() + second.size()) / 4);
+        assertThat(matching(day, "{ span.id = `2-7` }")).contains(1);
+        assertThat(matching(day, "{ span.listed.0 = `" + noise(2, 30) + "` }")).contains(1);
     }
 
     @Test

@@ -23,13 +23,34 @@ public final class IndexWriter {
     private final BooleanSupplier cancelled;
     private final Map<String, List<IndexPage>> parts = new LinkedHashMap<>();
     private final List<HeldPage> held = new ArrayList<>();
+    private final long maxBytes;
     private long size;
+    private long heldBytes;
+
+    /** Of the pages that the head lists, which are those that a day file repeats. */
+    private long listedBytes;
 
     private record HeldPage(String part, int number, StoredPage stored) {}
 
+    /** A writer of a file of any size. */
     public IndexWriter(OutputStream out, BooleanSupplier cancelled) {
+        this(out, Long.MAX_VALUE, cancelled);
+    }
+
+    /**
+     * A writer of a block's index.
+     *
+     * @param maxBytes of its pages and their copies in a day file; see {@link #spareBytes}
+     */
+    public IndexWriter(OutputStream out, long maxBytes, BooleanSupplier cancelled) {
+        this.maxBytes = maxBytes;
         this.out = new BufferedOutputStream(out, 1 << 16);
         this.cancelled = cancelled;
+    }
+
+    /** The stored bytes that parts may still add; may be negative. Parts have to keep to it. */
+    public long spareBytes() {
+        return (maxBytes - size - listedBytes) / 2 - heldBytes;
     }
 
     /**
@@ -55,6 +76,7 @@ public final class IndexWriter {
     public int headPage(String part, byte[] content) {
         int number = add(part, null);
         held.add(new HeldPage(part, number, StoredPage.of(content)));
+        heldBytes += held.getLast().stored.length();
         return number;
     }
 
@@ -72,6 +94,7 @@ public final class IndexWriter {
     private int add(String part, IndexPage page) {
         List<IndexPage> pages = parts.computeIfAbsent(part, _ -> new ArrayList<>());
         pages.add(page);
+        listedBytes += page == null ? 0 : page.end() - page.offset();
         return pages.size() - 1;
     }
 

@@ -60,6 +60,7 @@ final class FlatTableBuilder {
     private final List<ResourceAttribute> resourceAttributes = new ArrayList<>();
 
     private long resourceBytes;
+    private long nameBytes;
     private long bytes;
     private boolean isComplete = true;
 
@@ -148,7 +149,9 @@ final class FlatTableBuilder {
         if (name.isEmpty() || entries.count() == 0) {
             return;
         }
-        if (columns.size() + resourceAttributes.size() >= MAX_COLUMNS) {
+        // The directory also names the columns that are left out.
+        nameBytes += name.get().length();
+        if (columns.size() + resourceAttributes.size() >= MAX_COLUMNS || nameBytes > maxBytes / 8) {
             isComplete = false;
         } else if (scope == AttributeScope.SPAN) {
             add(name.get(), spanAttribute(entries));

@@ -5,6 +5,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.file.StoredPage;
 
 import java.io.IOException;
 import java.util.EnumMap;
@@ -37,7 +38,7 @@ final class RollupBuilder implements IndexPart.Builder {
     /** A layer is stored beside a finer one only if it is this many times smaller. */
     private static final int LEAST_GAIN = 3;
 
-    private final long maxBytes;
+    private long maxBytes;
     private final Timeline.Builder timeline = new Timeline.Builder();
     private final Map<View, ViewBuilder> views = new EnumMap<>(View.class);
     private Map<Section, byte[]> kept = Map.of();
@@ -80,6 +81,11 @@ final class RollupBuilder implements IndexPart.Builder {
                 directory.writeVarint(0);
             }
         }
+        byte[] groups = directory.toByteArray();
+        maxBytes = Math.min(maxBytes, out.spareBytes() - StoredPage.of(groups).length());
+        if (maxBytes <= 0) {
+            return;
+        }
         // In two steps, so that little is spent on fine layers for which there is no room.
         keep(Section.BASIC);
         keep(Section.FINE);
@@ -87,7 +93,7 @@ final class RollupBuilder implements IndexPart.Builder {
         for (Section section : Section.ALL) {
             out.page(RollupPart.SECTIONS, kept.getOrDefault(section, new byte[0]));
         }
-        out.headPage(RollupPart.DIRECTORIES, directory.toByteArray());
+        out.headPage(RollupPart.DIRECTORIES, groups);
     }
 
     /** Keeps the pages that fit the budget, without those that others make unnecessary. */

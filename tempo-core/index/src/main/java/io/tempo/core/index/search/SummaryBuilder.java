@@ -2,6 +2,7 @@ package io.tempo.core.index.search;
 
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.file.StoredPage;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -84,12 +85,17 @@ final class SummaryBuilder {
             dropValues(field);
         }
         if (!isWithin(maxValueBytes, maxMemoryBytes)) {
-            dropLargestValues();
+            // Some room to spare, so that the fields are not sorted again for the next one.
+            dropLargestValues(maxValueBytes * 7 / 8, maxMemoryBytes * 7 / 8);
         }
         if (fields.size() > MAX_FIELDS || !isWithin(maxValueBytes, maxMemoryBytes)) {
-            hasTooManyFields = true;
-            fields.clear();
+            dropFields();
         }
+    }
+
+    private void dropFields() {
+        hasTooManyFields = true;
+        fields.clear();
     }
 
     /** Notes that the needles lack the values that a field has in a row group. */
@@ -104,12 +110,11 @@ final class SummaryBuilder {
         return valueBytes <= maxValues && fieldMemoryBytes + valueMemoryBytes <= maxMemory;
     }
 
-    /** Makes some room to spare, so that the fields are not sorted again for the next one. */
-    private void dropLargestValues() {
+    private void dropLargestValues(long maxValues, long maxMemory) {
         List<Field> largestFirst = new ArrayList<>(new TreeMap<>(fields).values());
         largestFirst.sort(Comparator.comparingLong(field -> -field.values.valueBytes()));
         for (Field field : largestFirst) {
-            if (isWithin(maxValueBytes * 7 / 8, maxMemoryBytes * 7 / 8)) {
+            if (isWithin(maxValues, maxMemory)) {
                 return;
             }
             dropValues(field);
@@ -129,8 +134,29 @@ final class SummaryBuilder {
         valueMemoryBytes += sign * field.values.memoryBytes(rowGroups);
     }
 
-    /** Writes the pages of values, the smallest fields nearest to the head, and the directory. */
+    /** Writes as much as the file has room for. */
     void write(IndexWriter out, long needles) throws IOException {
+        List<byte[]> pages = encode(needles);
+        while (!fields.isEmpty() && !fit(pages, out.spareBytes())) {
+            if (valueBytes > 0) {
+                dropLargestValues(valueBytes / 2, maxMemoryBytes);
+            } else {
+                dropFields();
+            }
+            pages = encode(needles);
+        }
+        out.headPage(Summary.PART, pages.removeLast());
+        for (byte[] page : pages) {
+            out.page(Summary.VALUES_PART, page);
+        }
+    }
+
+    private static boolean fit(List<byte[]> pages, long maxBytes) {
+        return pages.stream().mapToLong(page -> StoredPage.of(page).length()).sum() <= maxBytes;
+    }
+
+    /** The pages of values, the smallest fields last; then the directory. */
+    private List<byte[]> encode(long needles) {
         if (hasTooManyFields) {
             coverage.fields().clear();
             coverage.tags().clear();
@@ -142,10 +168,10 @@ final class SummaryBuilder {
         List<String> names = new ArrayList<>(new TreeMap<>(fields).keySet());
         names.sort(Comparator.comparingLong(name -> -fields.get(name).values.valueBytes()));
         PageOutput page = new PageOutput();
-        int number = 0;
+        List<byte[]> pages = new ArrayList<>();
         for (String name : names) {
             if (page.size() >= PAGE_BYTES) {
-                number = out.page(Summary.VALUES_PART, page.toByteArray()) + 1;
+                pages.add(page.toByteArray());
                 page = new PageOutput();
             }
             Field field = fields.get(name);
@@ -153,10 +179,11 @@ final class SummaryBuilder {
             field.values.write(page);
             directory.writeText(name);
             field.presence.write(directory);
-            directory.writeVarint(number);
+            directory.writeVarint(pages.size());
         }
-        out.page(Summary.VALUES_PART, page.toByteArray());
+        pages.add(page.toByteArray());
         directory.writeVarint(Summary.REVISION);
-        out.headPage(Summary.PART, directory.toByteArray());
+        pages.add(directory.toByteArray());
+        return pages;
     }
 }
