@@ -36,7 +36,9 @@ public final class Regexes {
         try {
             return Pattern.compile(pattern, Pattern.DOTALL);
         } catch (PatternSyntaxException e) {
-            throw new IllegalArgumentException(e.getMessage(), e);
+            // RE2/J writes the flag before the pattern.
+            String message = e.getMessage().replace("`(?s)" + pattern, "`" + pattern);
+            throw new IllegalArgumentException(message, e);
         }
     }
 
