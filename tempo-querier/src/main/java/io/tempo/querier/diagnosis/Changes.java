@@ -177,6 +177,7 @@ public final class Changes {
             warnings.add(
                     Figures.percent(Math.min(1, unmatched / current.requests()))
                             + " of the selected traces begin with an operation that the baseline"
+                            + (baseline.size().sampled() ? "'s sample" : "")
                             + " does not have, and were not compared; only their failures are"
                             + " reported.");
         }

@@ -34,11 +34,12 @@ final class Differences {
         List<Difference> likely = new ArrayList<>();
         for (OperationNodes nodes :
                 grouped(tree, CallNode::operation, node -> node.isOnBothSides(1))) {
+            OperationNodes pooled = nodes.pooled();
             for (TimeChange.Measure measure : TimeChange.Measure.values()) {
-                TimeChange.of(nodes, measure).ifPresent(found::add);
+                TimeChange.of(pooled, measure).ifPresent(found::add);
             }
-            TimeChange.likely(nodes).ifPresent(likely::add);
-            ErrorChange.of(nodes).ifPresent(found::add);
+            TimeChange.likely(pooled).ifPresent(likely::add);
+            ErrorChange.of(pooled).ifPresent(found::add);
         }
         for (OperationNodes nodes : grouped(tree, Differences::withParent, CallChange::varies)) {
             CallChange.of(nodes).ifPresent(found::add);

@@ -25,15 +25,14 @@ final class ErrorChange {
 
     private ErrorChange() {}
 
+    /** The change of an operation's pooled nodes, if chance does not explain it. */
     static Optional<Difference> of(OperationNodes operation) {
         OperationNodes nodes =
-                operation
-                        .pooled()
-                        .where(
-                                node ->
-                                        !node.allVisits(CURRENT).isEmpty()
-                                                && (node.root().isOnBothSides(RankTest.MIN_VALUES)
-                                                        || isNewAndFails(node)));
+                operation.where(
+                        node ->
+                                !node.allVisits(CURRENT).isEmpty()
+                                        && (node.root().isOnBothSides(RankTest.MIN_VALUES)
+                                                || isNewAndFails(node)));
         double before = share(nodes, BASELINE, Visit::isOrigin);
         double after = share(nodes, CURRENT, Visit::isOrigin);
         double failed =

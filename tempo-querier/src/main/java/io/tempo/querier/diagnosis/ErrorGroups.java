@@ -43,24 +43,25 @@ public final class ErrorGroups {
     /** Searches for the errors. */
     public static ErrorGroups find(TraceSource source, Selection selection)
             throws InterruptedException {
-        Sample all = sample(source, selection, ANY_ERROR, 0);
+        Sample all = Sample.ofAllData(source, request(selection, ANY_ERROR, 0), 0);
         long causes =
                 all.traces().stream().filter(t -> t.details().outcome() == Outcome.FAILED).count();
         if (!all.size().sampled() || 2 * causes >= all.traces().size()) {
             return new ErrorGroups(source, selection, List.of(all));
         }
         // Failed requests get a sample of their own, or frequent handled errors would hide them.
-        Sample failed = sample(source, selection, WeightedTrace.FAILED, all.dataShare());
+        Sample.Request failures =
+                request(
+                        selection,
+                        WeightedTrace.FAILED,
+                        all.estimate(WeightedTrace::hasUnhandledError));
+        Sample failed = Sample.ofAllData(source, failures, all.dataShare());
         return new ErrorGroups(source, selection, List.of(failed, all.without(failed)));
     }
 
-    private static Sample sample(
-            TraceSource source, Selection selection, String filter, double minDataShare)
-            throws InterruptedException {
-        return Sample.ofAllData(
-                source,
-                new Sample.Request(selection.spans(filter), DetailsHint.ERRORS, SAMPLE_SIZE, 1),
-                minDataShare);
+    private static Sample.Request request(Selection selection, String filter, double expected) {
+        return new Sample.Request(
+                selection.spans(filter), DetailsHint.ERRORS, SAMPLE_SIZE, 1, expected);
     }
 
     private static List<ErrorGroup> group(List<WeightedTrace> traces) {

@@ -4,8 +4,6 @@ import com.google.common.collect.ImmutableMultiset;
 import com.google.common.collect.Multiset;
 import com.google.common.collect.Multisets;
 
-import io.tempo.core.search.DetailsHint;
-
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -33,7 +31,9 @@ final class RareRequests {
         Multiset<Operation> drawn =
                 Multisets.intersection(roots(uniform.current()), roots(uniform.baseline()));
         Predicate<Operation> isCommon = root -> drawn.count(root) >= COMMON_TRACES;
-        Sides.Samples failed = draw(sides, WeightedTrace.FAILED);
+        Sides.Samples failed =
+                sides.spans(WeightedTrace.FAILED, "")
+                        .drawPart(SAMPLE_SIZE, uniform, WeightedTrace::hasUnhandledError);
         // Of a rare root, these alone would suggest that it always fails.
         now.addFailed(failed.current(), one -> isCommon.test(one.root()));
         before.addFailed(failed.baseline(), one -> isCommon.test(one.root()));
@@ -53,14 +53,13 @@ final class RareRequests {
                         .limit(MAX_ROOTS)
                         .toList();
         if (!roots.isEmpty()) {
-            Sides.Samples rare = draw(sides, WeightedTrace.withRoots(roots));
-            now.replace(rare.current(), one -> roots.contains(one.root()));
-            before.replace(rare.baseline(), one -> roots.contains(one.root()));
+            Predicate<WeightedTrace> isRare = one -> roots.contains(one.root());
+            Sides.Samples rare =
+                    sides.spans(WeightedTrace.withRoots(roots), "")
+                            .drawPart(SAMPLE_SIZE, uniform, isRare);
+            now.replace(rare.current(), isRare);
+            before.replace(rare.baseline(), isRare);
         }
-    }
-
-    private static Sides.Samples draw(Sides sides, String filter) throws InterruptedException {
-        return sides.spans(filter, "").draw(DetailsHint.CALLS, SAMPLE_SIZE, 1, 1);
     }
 
     private static Multiset<Operation> roots(Sample sample) {

@@ -34,8 +34,13 @@ record Sample(List<Drawn> drawn, double keyLimit, double dataShare, List<String>
      * What to draw.
      *
      * @param spans the most spans of each span set
+     * @param expected as {@link SampleExtent#expectedTraces}
      */
-    record Request(Selection selection, DetailsHint details, int size, int spans) {
+    record Request(Selection selection, DetailsHint details, int size, int spans, double expected) {
+
+        Request(Selection selection, DetailsHint details, int size, int spans) {
+            this(selection, details, size, spans, 0);
+        }
 
         /** One more trace tells how many there are. */
         private TraceSource.Search search() {
@@ -47,13 +52,13 @@ record Sample(List<Drawn> drawn, double keyLimit, double dataShare, List<String>
     /** Draws at least this share of every block, so that even a short time is in the sample. */
     static Sample ofAllData(TraceSource source, Request request, double minDataShare)
             throws InterruptedException {
-        return take(source, request, new SampleExtent(minDataShare, 1, true));
+        return take(source, request, new SampleExtent(minDataShare, 1, true, request.expected()));
     }
 
     /** Draws from as much data as is needed, but at most from this share. */
     static Sample ofSomeData(TraceSource source, Request request, double maxDataShare)
             throws InterruptedException {
-        return take(source, request, new SampleExtent(0, maxDataShare, false));
+        return take(source, request, new SampleExtent(0, maxDataShare, false, request.expected()));
     }
 
     /** The sample is smaller than requested if its traces do not fit in memory. */
@@ -92,6 +97,11 @@ record Sample(List<Drawn> drawn, double keyLimit, double dataShare, List<String>
     /** How many traces each one of the sample stands for. */
     double weight() {
         return 1 / share();
+    }
+
+    /** How many stored traces of the selection pass a test; as if one did, if none here does. */
+    double estimate(Predicate<WeightedTrace> test) {
+        return weight() * Math.max(1, WeightedTrace.in(this).stream().filter(test).count());
     }
 
     SampleSize size() {

@@ -1,6 +1,14 @@
 package io.tempo.querier.diagnosis;
 
+import com.google.common.base.Throwables;
+
 import io.tempo.core.search.DetailsHint;
+
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Predicate;
 
 /**
  * Two selections that are compared. A trace that both select counts only as current, so a baseline
@@ -21,11 +29,32 @@ record Sides(TraceSource source, Selection current, Selection baseline) {
      */
     Samples draw(DetailsHint details, int size, int spans, double maxDataShare)
             throws InterruptedException {
-        Sample now =
-                Sample.ofSomeData(
-                        source, new Sample.Request(current, details, size, spans), maxDataShare);
-        Sample.Request before = new Sample.Request(baseline, details, size, spans);
-        Sample all = Sample.ofSomeData(source, before, maxDataShare);
+        return draw(
+                new Sample.Request(current, details, size, spans),
+                new Sample.Request(baseline, details, size, spans),
+                maxDataShare);
+    }
+
+    /**
+     * Draws the calls of up to so many traces of each side.
+     *
+     * @param wider samples of selections that contain these, in which {@code isPart} tells them
+     */
+    Samples drawPart(int size, Samples wider, Predicate<WeightedTrace> isPart)
+            throws InterruptedException {
+        return draw(
+                new Sample.Request(
+                        current, DetailsHint.CALLS, size, 1, wider.current.estimate(isPart)),
+                new Sample.Request(
+                        baseline, DetailsHint.CALLS, size, 1, wider.baseline.estimate(isPart)),
+                1);
+    }
+
+    private Samples draw(Sample.Request own, Sample.Request before, double maxDataShare)
+            throws InterruptedException {
+        Samples both = drawAtOnce(own, before, maxDataShare);
+        Sample now = both.current;
+        Sample all = both.baseline;
         if (!current.overlaps(baseline) || all.traces().stream().allMatch(now.lacks())) {
             return new Samples(now, all.where(now.lacks()));
         }
@@ -33,5 +62,18 @@ record Sides(TraceSource source, Selection current, Selection baseline) {
             all = Sample.ofSomeData(source, before, now.dataShare());
         }
         return new Samples(now, all.without(now));
+    }
+
+    /** A draw mostly waits for the object store. */
+    private Samples drawAtOnce(Sample.Request own, Sample.Request before, double maxDataShare)
+            throws InterruptedException {
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            Future<Sample> other =
+                    threads.submit(() -> Sample.ofSomeData(source, before, maxDataShare));
+            return new Samples(Sample.ofSomeData(source, own, maxDataShare), other.get());
+        } catch (ExecutionException e) {
+            Throwables.throwIfUnchecked(e.getCause());
+            throw (InterruptedException) e.getCause();
+        }
     }
 }

@@ -58,7 +58,7 @@ final class TimeChange {
         }
     }
 
-    /** The change, if chance does not explain it. */
+    /** The change of an operation's pooled nodes, if chance does not explain it. */
     static Optional<Difference> of(OperationNodes operation, Measure measure) {
         return find(operation, measure, true);
     }
@@ -71,17 +71,13 @@ final class TimeChange {
     private static Optional<Difference> find(
             OperationNodes operation, Measure measure, boolean needsProof) {
         OperationNodes nodes =
-                operation
-                        .pooled()
-                        .where(
-                                node ->
-                                        node.isOnBothSides(1)
-                                                && (measure == Measure.SELF
-                                                        || node.sum(CURRENT, measure::of)
-                                                                        + node.sum(
-                                                                                BASELINE,
-                                                                                measure::of)
-                                                                > 0));
+                operation.where(
+                        node ->
+                                node.isOnBothSides(1)
+                                        && (measure == Measure.SELF
+                                                || node.sum(CURRENT, measure::of)
+                                                                + node.sum(BASELINE, measure::of)
+                                                        > 0));
         if (nodes.requests(CURRENT) < 2) {
             return Optional.empty();
         }

@@ -5,7 +5,10 @@ import io.tempo.core.model.TraceId;
 import io.tempo.querier.frontend.SampleAnswer;
 import io.tempo.querier.frontend.SampleExtent;
 
-/** The traces that one caller may read. Calls block, and fail as those of the frontend do. */
+/**
+ * The traces that one caller may read. Calls block, and fail as those of the frontend do.
+ * Thread-safe.
+ */
 public interface TraceSource {
 
     /**

@@ -57,6 +57,11 @@ record WeightedTrace(TraceMatch trace, double weight) {
         return trace.details().outcome();
     }
 
+    /** Whether {@link #FAILED} is likely to select it. */
+    boolean hasUnhandledError() {
+        return outcome() == Outcome.FAILED || outcome() == Outcome.REFUSED;
+    }
+
     /** The operation of the root; if that is missing, of the top span. */
     Operation root() {
         TraceRequest top = trace.details().request();

@@ -36,6 +36,9 @@ final class SampleRun {
     /** A round aims at this many times the traces that are needed. */
     private static final double MARGIN = 1.2;
 
+    /** With this part of those, another round would cost more than it adds. */
+    private static final double ENOUGH = 2.0 / 3;
+
     private static final int MAX_GROWTH = 64;
 
     /**
@@ -87,11 +90,10 @@ final class SampleRun {
         int wanted = task.limits().traces();
         TopTraces top = new TopTraces(task.order(), wanted, () -> 0, Long.MAX_VALUE);
         bytes = scans.stream().mapToLong(PlannedJob::bytes).sum();
-        double affordable = USUAL_BYTES / bytes;
         double share = 0;
         double next = Math.max(extent.minShare(), firstShare(scans));
         while (share < extent.maxShare()
-                && top.size() < (share < affordable ? wanted : Math.ceilDiv(wanted, LEAST_PART))) {
+                && top.size() < ENOUGH * wanted / (share < USUAL_BYTES / bytes ? 1 : LEAST_PART)) {
             SampleRange range =
                     new SampleRange(share, Math.min(extent.maxShare(), next > 0.5 ? 1 : next));
             List<PlannedJob> jobs =
@@ -103,17 +105,22 @@ final class SampleRun {
                     session.config().search().concurrentJobs(),
                     _ -> {});
             share = range.to();
-            double forAll = share * MARGIN * wanted / top.size();
-            next =
-                    Math.min(
-                            share * MAX_GROWTH,
-                            Math.clamp(affordable, forAll / LEAST_PART, forAll));
+            next = Math.min(share * MAX_GROWTH, shareFor(top.size() / share));
         }
         return SampleAnswer.of(top.results(), share, session.work().unreadable());
     }
 
-    /** The share that is enough if all traces match. */
+    /** The share that is enough if so many traces match in all of the data. */
+    private double shareFor(double matches) {
+        double forLimit = MARGIN * task.limits().traces() / matches;
+        return Math.clamp(USUAL_BYTES / bytes, forLimit / LEAST_PART, forLimit);
+    }
+
+    /** The share that is enough if the expected traces match, or else all. */
     private double firstShare(List<PlannedJob> scans) {
+        if (bytes <= SMALL_BYTES) {
+            return 1;
+        }
         double traces = 0;
         for (PlannedJob scan : scans) {
             traces += scan.bytes() * blockOf(scan).map(SampleRun::tracesPerByte).orElse(0.0);
@@ -122,9 +129,9 @@ final class SampleRun {
                 extent.isOfAllBlocks()
                         ? scans.stream().map(PlannedJob::place).distinct().count()
                         : 0;
-        return bytes <= SMALL_BYTES
-                ? 1
-                : Math.max(MARGIN * task.limits().traces(), PAGE_TRACES * places) / traces;
+        double least = Math.max(MARGIN * task.limits().traces(), PAGE_TRACES * places) / traces;
+        double expected = extent.expectedTraces();
+        return expected > 0 ? Math.max(least, shareFor(expected)) : least;
     }
 
     private static double tracesPerByte(BlockMeta block) {

@@ -138,7 +138,7 @@ final class SpanSource implements TraceSource {
         return ByteString.copyFrom(Longs.toByteArray(number));
     }
 
-    SearchAnswer search(Search search) {
+    synchronized SearchAnswer search(Search search) {
         Selection selection = search.selection();
         TopTraces top = new TopTraces(TraceOrder.RANDOM, search.traces(), () -> 0, Long.MAX_VALUE);
         SearchExecutor.of(TraceQl.parseAndValidate(selection.query()))

@@ -181,7 +181,7 @@ final class IndexedQueriesTest {
                                     .sample(
                                             FrontendKit.query(),
                                             probe,
-                                            new SampleExtent(0, 1, false))
+                                            new SampleExtent(0, 1, false, 0))
                                     .traces())
                     .extracting(drawn -> drawn.trace().details().adjustedCount())
                     .containsExactly(4.0);
