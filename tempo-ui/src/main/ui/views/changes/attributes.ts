@@ -1,4 +1,4 @@
-import type { CallNode, Changes, Side, Sides } from '../../api/changes';
+import type { CallNode, Changes, Sides } from '../../api/changes';
 import { valuesOf } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
 import { conditionsOf, conditionText, type Condition } from '../../query/conditions';
@@ -29,8 +29,10 @@ const MOST_FINDINGS = 3;
 const MOST_OPERATIONS = 6;
 /** A value that is not among this many most frequent values of a side has a share of at most 2%. */
 const MOST_VALUES = 50;
-/** Where both sides have many more traces, a subset is compared, so that the cost does not grow with the range. */
+/** Of a side with many more traces, a subset is compared, so that the cost does not grow with the range. */
 const ENOUGH_TRACES = 10_000;
+/** An operation with fewer spans in that subset is compared again, in more traces. */
+const RARE = { spans: 30, traces: 100_000 };
 
 /** Many values are compared, so that a few differ by chance despite the test of each. */
 export const LEAST_EVIDENCE = 0.05;
@@ -89,26 +91,35 @@ export async function attributesOf(
   changes: Changes,
   signal: AbortSignal,
 ): Promise<AttributeDifference[]> {
-  const share = ENOUGH_TRACES / Math.min(changes.current.storedTraces, changes.baseline.storedTraces);
-  const hints = share < 0.5 ? ` with (subset=${share.toFixed(9)})` : '';
-  const count = ({ query, range }: Side, { conditions }: Operation) =>
-    valuesOf(
-      `${inTracesOf(query, conditions.map(conditionText).join(' && '))} | compare({ true }, ${MOST_VALUES})${hints}`,
-      range,
-      signal,
-    );
-  const compare = async (operation: Operation) => ({
-    operation,
-    ...comparisonOf(
-      ...(await Promise.all([count(sides.current, operation), count(sides.baseline, operation)])),
-      overlap,
-    ),
-  });
+  const hintsOf = (side: keyof Sides, traces: number) => {
+    // The current side can be taken out of the baseline only if both have the same subset.
+    const { current, baseline } = changes;
+    const share =
+      traces / (overlap ? Math.min(current.storedTraces, baseline.storedTraces) : changes[side].storedTraces);
+    return share < 0.5 ? ` with (subset=${share.toFixed(9)})` : '';
+  };
+  const compare = async (operation: Operation, traces: number) => {
+    const spans = operation.conditions.map(conditionText).join(' && ');
+    const count = (side: keyof Sides) =>
+      valuesOf(
+        `${inTracesOf(sides[side].query, spans)} | compare({ true }, ${MOST_VALUES})${hintsOf(side, traces)}`,
+        sides[side].range,
+        signal,
+      );
+    return { operation, ...comparisonOf(...(await Promise.all([count('current'), count('baseline')])), overlap) };
+  };
+  const compareEnough = async (operation: Operation) => {
+    const first = await compare(operation, ENOUGH_TRACES);
+    const isRare = (side: keyof Sides, spans: number) => spans < RARE.spans && hintsOf(side, ENOUGH_TRACES) !== '';
+    return isRare('current', first.selected) || isRare('baseline', first.others)
+      ? compare(operation, RARE.traces)
+      : first;
+  };
   const [current, baseline] = [sides.current, sides.baseline].map(({ query }) =>
     wordsOf(query).map(({ text }) => text),
   );
   return ranked(
-    await Promise.all(operationsOf(changes).map(compare)),
+    await Promise.all(operationsOf(changes).map(compareEnough)),
     current!.filter((word) => !baseline!.includes(word)),
   );
 }
