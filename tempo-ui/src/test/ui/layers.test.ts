@@ -39,6 +39,11 @@ test('no row is empty between services that have nothing to do with each other',
   );
 });
 
+test('in a grid, a database comes after its callers, also if these call each other', () => {
+  const { nodes } = pack([...'abc'], arrows('bc cb ba'));
+  equal(nodes.get('a')!.column > nodes.get('b')!.column, true);
+});
+
 test('two hundred services get a place each in a grid, also if they call each other in a circle', () => {
   const names = Array.from({ length: 200 }, (_, i) => `s${i}`);
   const { nodes, columns, rows } = pack(

@@ -44,7 +44,8 @@ interface MetricsRequest {
   step?: number;
 }
 
-function askMetrics(parameters: MetricsRequest, signal?: AbortSignal): Promise<MetricsAnswer> {
+/** The response to a query, with the reason if it is partial. */
+export function askMetrics(parameters: MetricsRequest, signal?: AbortSignal): Promise<MetricsAnswer> {
   return signal && parameters.end - parameters.start > LONG_SECONDS
     ? streamMetrics(parameters, signal)
     : fetchMetrics(parameters, signal);
@@ -67,6 +68,7 @@ async function streamMetrics(parameters: MetricsRequest, signal: AbortSignal): P
   const method = step ? 'MetricsQueryRange' : 'MetricsQueryInstant';
   const series = new Map<string, Series>();
   let progress = '';
+  let reason: string | undefined;
   try {
     for await (const message of stream<MetricsAnswer>(method, request, signal)) {
       // The whole answer comes last, in one or more messages with the same progress.
@@ -76,7 +78,8 @@ async function streamMetrics(parameters: MetricsRequest, signal: AbortSignal): P
       }
       message.series?.forEach((one) => series.set(JSON.stringify(one.labels), one));
       if (message.message) {
-        reportPartial(message.message);
+        reason = message.message;
+        reportPartial(reason);
       }
     }
   } catch (failure) {
@@ -85,7 +88,7 @@ async function streamMetrics(parameters: MetricsRequest, signal: AbortSignal): P
     }
     throw failure;
   }
-  return { series: [...series.values()] };
+  return { series: [...series.values()], message: reason };
 }
 
 /**

@@ -20,6 +20,9 @@ interface Probe {
 
 let last: Probe | undefined;
 
+export const askMetrics: typeof stored.askMetrics = (request, signal) =>
+  weighted(request.q, (q) => stored.askMetrics({ ...request, q }, signal), signal);
+
 export const countOf: typeof stored.countOf = (spans, range, signal, hints = '') =>
   weighted(hints, (all) => stored.countOf(spans, range, signal, all), signal);
 

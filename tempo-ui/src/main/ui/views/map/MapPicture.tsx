@@ -37,7 +37,15 @@ function layoutOf(places: Place[], calls: Call[]) {
   return { packed, layout: packed ? pack(keys, calls) : layers };
 }
 
-export function MapPicture({ places, calls, view }: { places: Place[]; calls: Call[]; view: View }) {
+interface Props {
+  places: Place[];
+  calls: Call[];
+  /** The other calls are drawn only for the place under the pointer. */
+  shown: Set<Call>;
+  view: View;
+}
+
+export function MapPicture({ places, calls, shown, view }: Props) {
   const [near, setNear] = useState<string>();
   const { packed, layout } = useMemo(() => layoutOf(places, calls), [places, calls]);
   const [gap, rowHeight] = packed ? [PACKED_GAP, PACKED_ROW] : [GAP, ROW];
@@ -46,7 +54,8 @@ export function MapPicture({ places, calls, view }: { places: Place[]; calls: Ca
   const whole = left(layout.columns - 1) + WIDTH + MARGIN;
   const height = middle(layout.rows - 1) + HEIGHT / 2 + MARGIN;
   const most = Math.max(1, ...calls.map((call) => call.count));
-  const lines = calls.map((call) => {
+  const drawn = calls.filter((call) => shown.has(call) || call.from === near || call.to === near);
+  const lines = drawn.map((call) => {
     const [from, to] = [layout.nodes.get(call.from)!, layout.nodes.get(call.to)!];
     const back = from.column >= to.column;
     const points = [

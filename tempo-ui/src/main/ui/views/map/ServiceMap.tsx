@@ -9,8 +9,11 @@ import { FAILED } from '../../query/conditions';
 import { QueryBar } from '../../query/QueryBar';
 import { useAnswer } from '../../state/answer';
 import { linkTo, useView, type View } from '../../state/url';
-import { callsOf, exploreLink, tracesLink, type Call, type Place } from './calls';
+import { callsOf, exploreLink, mainCalls, tracesLink, type Call, type Graph, type Place } from './calls';
 import { MapPicture } from './MapPicture';
+
+/** More arrows cannot be told apart, and take seconds to draw. */
+const CALLS_AT_FIRST = 300;
 
 /** The calls between services with their number, errors and duration, as a picture and as a table. */
 export function ServiceMap() {
@@ -22,8 +25,12 @@ export function ServiceMap() {
     failure,
     running,
   } = useAnswer(async (signal) => range && callsOf(view.q ?? '', range, signal), [view.q, range, view.tenant]);
-  const completed = useAnswer(async (signal) => first && { first, graph: await first.complete(signal) }, [first]);
-  const value = completed.value?.first === first ? completed.value?.graph : first;
+  const second = useNext(first);
+  const third = useNext(second.graph);
+  const value = third.graph ?? second.graph ?? first;
+  const incomplete = second.failure ?? third.failure;
+  const [all, setAll] = useState(false);
+  const shown = mainCalls(value?.calls ?? [], all ? Infinity : CALLS_AT_FIRST);
   useEffect(() => {
     document.title = 'Map – tempo';
   }, []);
@@ -32,13 +39,21 @@ export function ServiceMap() {
       <QueryBar view={view} action="Show" onAgain={() => setAgain((n) => n + 1)} />
       <OnlyTheLast length={only} />
       {failure !== undefined && <Problem failure={failure} />}
-      {completed.failure instanceof Error && (
-        <p class="note">{`Links are missing, and refusals count as errors: ${visible(completed.failure.message)}`}</p>
+      {incomplete instanceof Error && (
+        <p class="note">{`Links and other servers may be missing, and refusals count as errors: ${visible(incomplete.message)}`}</p>
       )}
       {value && value.places.length > 0 && (
         <div class={running ? 'older' : ''}>
-          <MapPicture places={value.places} calls={value.calls} view={view} />
-          <Calls places={value.places} calls={value.calls} view={view} />
+          {shown.size < value.calls.length && (
+            <div class="summary">
+              <p role="status">{`The ${shown.size} of ${value.calls.length.toLocaleString('en')} connections with the most calls or errors. Point at a service to see all of its own.`}</p>
+              <button type="button" onClick={() => setAll(true)}>
+                Show all
+              </button>
+            </div>
+          )}
+          <MapPicture places={value.places} calls={value.calls} shown={shown} view={view} />
+          <Calls places={value.places} calls={[...shown]} view={view} />
         </div>
       )}
       {value?.places.length === 0 && !running && (
@@ -49,6 +64,12 @@ export function ServiceMap() {
       )}
     </>
   );
+}
+
+/** The graph that follows another, once it is known. */
+function useNext(before: Graph | undefined): { graph?: Graph; failure?: unknown } {
+  const { value, failure } = useAnswer(async (signal) => ({ before, graph: await before?.next?.(signal) }), [before]);
+  return { graph: value?.before === before ? value?.graph : undefined, failure };
 }
 
 function Calls({ places, calls, view }: { places: Place[]; calls: Call[]; view: View }) {

@@ -1,7 +1,7 @@
 import { labelOf, type Series } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
 import { fieldNames } from '../../api/tags';
-import { valuesOf } from '../../api/traffic';
+import { askMetrics } from '../../api/traffic';
 import { literalOf } from '../../api/values';
 import { conditionText, ONE_PER_TRACE, queryOf, type Condition } from '../../query/conditions';
 import { inTracesOf } from '../../query/spanFilters';
@@ -35,6 +35,8 @@ export interface Call {
 export interface Graph {
   places: Place[];
   calls: Call[];
+  /** Adds what is in no rollup, and may take longer. */
+  next?(signal: AbortSignal): Promise<Graph>;
 }
 
 /** How some spans are counted as calls. */
@@ -77,6 +79,13 @@ const UNDER_WAY_SECONDS = 15;
 
 const absent = (field: string): Condition => ({ field, operator: '=', value: 'nil' });
 
+/** So many of the calls: up to half of them those with the most errors, the others the busiest. */
+export function mainCalls(calls: Call[], most: number): Set<Call> {
+  const failing = calls.filter(({ failed }) => failed > 0).sort((a, b) => b.failed - a.failed);
+  const busy = [...calls].sort((a, b) => b.count - a.count);
+  return new Set([...new Set([...failing.slice(0, most / 2), ...busy])].slice(0, most));
+}
+
 /** The search that finds exactly the spans that a call counts. */
 export function tracesLink(call: Call, { q = '', since, start, end }: View, ...more: Condition[]): View {
   return { q: inTracesOf(q, [...call.spans, ...more].map(conditionText).join(' && ')), since, start, end };
@@ -93,15 +102,16 @@ export function exploreLink(place: Place, calls: Call[], { since, start, end }: 
 
 /**
  * The calls between services, and to databases and other servers, in the traces that a query finds. Refusals and links
- * are in no rollup and may take longer, so `complete` adds them.
+ * come later, and so do other servers if the figures are partial.
  */
-export async function callsOf(
-  query: string,
-  range: Range,
-  signal: AbortSignal,
-): Promise<Graph & { complete(signal: AbortSignal): Promise<Graph> }> {
-  const ask = (where: string, measure: string, by: string[], time = range, until = signal) =>
-    valuesOf(`${inTracesOf(query, where)} | ${measure} by (${by.join(', ')}) with (sample=true)`, time, until);
+export async function callsOf(query: string, range: Range, signal: AbortSignal): Promise<Graph> {
+  let isPartial = false;
+  const ask = async (where: string, measure: string, by: string[], time = range, until = signal) => {
+    const q = `${inTracesOf(query, where)} | ${measure} by (${by.join(', ')}) with (sample=true)`;
+    const { series = [], message } = await askMetrics({ q, ...time }, until);
+    isPartial ||= Boolean(message);
+    return series;
+  };
   const places = new Map<string, Place>();
   const calls = new Map<string, Call>();
   const place = (kind: Place['kind'], name: string) => {
@@ -183,14 +193,14 @@ export async function callsOf(
     const where = outside.map(conditionText).join(' && ');
     const end = Math.min(range.end, Math.floor(Date.now() / 1000) - UNDER_WAY_SECONDS);
     const settled = end > range.start ? await ask(where, COUNT, [SERVICE, host], { ...range, end }) : [];
+    const ends = (series: Series) => `${valueIn(series, SERVICE)}\n${valueIn(series, host)}`;
+    const known = new Set(settled.map(ends));
     const find = (series: Series) =>
-      valueIn(series, host) &&
-      settled.some((one) => [SERVICE, host].every((field) => valueIn(one, field) === valueIn(series, field)))
-        ? call(
-            service(series),
-            place('external', [host, port].flatMap((field) => valueIn(series, field) || []).join(':')),
-            [...conditionsIn(series, SERVICE, host, port), ...outside],
-          )
+      valueIn(series, host) && known.has(ends(series))
+        ? call(service(series), place('external', addressIn(series, host)), [
+            ...conditionsIn(series, SERVICE, host, port),
+            ...outside,
+          ])
         : undefined;
     externals.push({ where, by: [SERVICE, port, host], find });
     return externals.at(-1)!;
@@ -209,9 +219,17 @@ export async function callsOf(
 
   // In an order that does not depend on which answer came first.
   const sorted = <T>(map: Map<string, T>) => [...map.keys()].sort().map((key) => map.get(key)!);
-  const graph = () => structuredClone({ places: sorted(places), calls: sorted(calls) });
-  const failsOutside = [...calls.values()].some(({ to, failed }) => failed > 0 && places.get(to)!.kind === 'external');
-  const complete = async (later: AbortSignal) => {
+  const graph = (hidden: Place[] = []) => {
+    const keys = new Set(hidden.map(({ key }) => key));
+    return structuredClone({
+      places: sorted(places).filter(({ key }) => !keys.has(key)),
+      calls: sorted(calls).filter(({ to }) => !keys.has(to)),
+    });
+  };
+  const complete = async (later: AbortSignal, hidden: Place[] = []) => {
+    const failsOutside = graph(hidden).calls.some(
+      ({ to, failed }) => failed > 0 && places.get(to)!.kind === 'external',
+    );
     const [links, ...refusals] = await Promise.all([
       serviceLinksOf(query, range, later),
       ...externals.map(({ where, by }) =>
@@ -232,9 +250,41 @@ export async function callsOf(
       const found = call(place('service', from), place('service', to), spans);
       found.isLink = found.count === 0;
     }
-    return graph();
+    return graph(hidden);
   };
-  return { ...graph(), complete };
+
+  // Rollups count the parts of a split trace, where a call between services looks like one to another server.
+  const doubtful = isPartial ? sorted(places).filter(({ kind }) => kind === 'external') : [];
+  const confirm = async (later: AbortSignal): Promise<Graph> => {
+    const totals = new Map<string, number>();
+    for (const { by } of externals) {
+      const host = by.at(-1)!;
+      const where = ['kind = client', ...SYSTEMS.map(absent).map(conditionText)].join(' && ');
+      for (const series of await ask(where, COUNT, [PORTS[host]!, host], range, later)) {
+        const address = addressIn(series, host);
+        totals.set(address, Math.max(totals.get(address) ?? 0, countIn(series)));
+      }
+    }
+    const all = [...calls.values()];
+    const hidden = doubtful.filter(({ key, name }) =>
+      isService(
+        all.filter(({ to }) => to === key),
+        totals.get(name) ?? 0,
+      ),
+    );
+    return { ...graph(hidden), next: (last) => complete(last, hidden) };
+  };
+  return { ...graph(doubtful), next: doubtful.length > 0 ? confirm : complete };
+}
+
+/** Whether spans answer most of all calls to a host, and most of the others have succeeded. */
+function isService(unanswered: Call[], total: number): boolean {
+  const sum = (figure: 'count' | 'failed') => unanswered.reduce((all, call) => all + call[figure], 0);
+  return 2 * sum('count') < total && 2 * sum('failed') < sum('count');
+}
+
+function addressIn(series: Series, host: string): string {
+  return [host, PORTS[host]!].flatMap((field) => valueIn(series, field) || []).join(':');
 }
 
 function countIn(series: Series): number {

@@ -169,7 +169,9 @@ export function pack(names: string[], arrows: Arrow[]): Layout {
   const levels: string[][] = [];
   const seen = new Set<string>();
   const unseen = (candidates: string[]) => candidates.filter((key) => !seen.has(key) && seen.add(key));
-  for (const starts of [keys.filter((key) => !called.has(key)), ...keys.map((key) => [key])]) {
+  // A cycle is entered at a caller, so that what it calls comes after it.
+  const callers = keys.filter((key) => callees.get(key)!.length > 0);
+  for (const starts of [keys.filter((key) => !called.has(key)), ...callers.map((key) => [key])]) {
     for (let level = unseen(starts), depth = 0; level.length > 0; depth++) {
       (levels[depth] ??= []).push(...level);
       level = unseen(level.flatMap((key) => (callees.get(key) ?? []).map(({ to }) => to).sort()));

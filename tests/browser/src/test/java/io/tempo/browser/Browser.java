@@ -176,6 +176,11 @@ final class Browser implements AutoCloseable {
                 "Storage.clearDataForOrigin", Map.of("origin", origin, "storageTypes", "all"));
     }
 
+    /** Runs a script in the current page. */
+    void run(String script) {
+        driver.executeScript(script);
+    }
+
     /** Sets the viewport size in pixels. */
     void size(int width, int height) {
         driver.executeCdpCommand(

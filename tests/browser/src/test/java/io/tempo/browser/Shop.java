@@ -169,6 +169,13 @@ final class Shop {
             return call;
         }
 
+        /** A child span for an outgoing request. */
+        Made request(String host) {
+            Made request = call(service, "GET", 1, 3).with(text("server.address", host));
+            request.span.setKind(SpanKind.SPAN_KIND_CLIENT);
+            return request;
+        }
+
         Made with(KeyValue... attributes) {
             span.addAllAttributes(List.of(attributes));
             return this;

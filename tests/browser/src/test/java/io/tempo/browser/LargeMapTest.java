@@ -1,0 +1,95 @@
+package io.tempo.browser;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/** The map of many services, and of so much data that rollups count parts of traces. */
+@ExtendWith(ShopInBrowser.class)
+class LargeMapTest {
+
+    /** The server says this only of more blocks than a test can write. */
+    private static final String MARK_AS_PARTIAL =
+            """
+            const plain = window.fetch;
+            window.fetch = async (...request) => {
+              const response = await plain(...request);
+              return response.url.includes('childCount')
+                ? Response.json({ ...(await response.json()), message: 'part by part' })
+                : response;
+            };
+            """;
+
+    private final long start = (System.currentTimeMillis() - 120_000) * 1_000_000;
+    private final Shop shop = new Shop(1);
+    private RunningTempo tempo;
+
+    @BeforeEach
+    void start(@TempDir Path data) throws Exception {
+        tempo = new RunningTempo(data);
+    }
+
+    @AfterEach
+    void stop(Browser browser) {
+        browser.open("about:blank");
+        tempo.close();
+    }
+
+    @Test
+    void theBusiestAndTheFailingConnectionsComeFirst(Browser browser) throws Exception {
+        for (int caller = 0; caller < 40; caller++) {
+            Shop.Made root = shop.root("caller" + caller / 2, "Work", start, 10);
+            for (int callee = 0; callee < 16; callee++) {
+                root.call("callee" + callee, "Serve", 1, 1);
+            }
+            if (caller == 0) {
+                root.call("broken", "Serve", 1, 1).fail("down", null);
+                root.call("archive", "Serve", 1, 1);
+            }
+            root.finish();
+        }
+        tempo.send(shop.request());
+
+        browser.open(tempo.address("/ui/?p=map"));
+        browser.see(".summary", "300 of 322 connections");
+        assertThat(callees(browser)).hasSize(300).contains("broken").doesNotContain("archive");
+        browser.click(".summary button", "Show all");
+        browser.see(".calls", "archive");
+        assertThat(browser.count(".viewport .call")).isEqualTo(322);
+    }
+
+    @Test
+    void partsOfTracesDoNotTurnAServiceIntoAnotherServer(Browser browser) throws Exception {
+        Shop.Made root = shop.root("till", "Pay", start, 10);
+        for (int i = 0; i < 5; i++) {
+            root.request("cart.local").call("cart", "Serve", 1, 1);
+            root.request("stock.local").call("stock", "Serve", 1, 1);
+        }
+        root.request("cart.local");
+        root.request("stock.local").fail("connection refused", null);
+        root.request("bank.example");
+        root.finish();
+        tempo.send(shop.request());
+
+        browser.open(tempo.address("/ui/?p=live"));
+        browser.run(MARK_AS_PARTIAL);
+        browser.click("nav a", "Map");
+        browser.see(".calls", "bank.example");
+        assertThat(callees(browser))
+                .containsExactlyInAnyOrder("cart", "stock", "stock.local", "bank.example");
+
+        browser.reload();
+        browser.see(".calls", "cart.local");
+    }
+
+    private static List<String> callees(Browser browser) {
+        return browser.rows(".calls tbody tr").stream().map(row -> row.get(1)).toList();
+    }
+}
