@@ -24,14 +24,17 @@ interface Props {
 /** The attributes in which the two sides differ, in the operations that changed. */
 export function DifferingAttributes({ changes, sides, overlap, view }: Props) {
   const [all, setAll] = useState(false);
-  const { value, failure, running } = useAnswer((signal) => attributesOf(sides, overlap, changes, signal), [changes]);
+  const { value, failure, running, isInterim } = useAnswer<AttributeDifference[]>(
+    (signal, show) => attributesOf(sides, overlap, changes, signal, show),
+    [changes],
+  );
   const found = value?.slice(0, MOST) ?? [];
   const shown = all ? found : found.filter(({ isTelling }) => isTelling).slice(0, AT_FIRST);
   return (
-    <section class={running ? 'attributes older' : 'attributes'}>
+    <section class={running && !isInterim ? 'attributes older' : 'attributes'}>
       <h2>Attributes that differ</h2>
       {failure !== undefined && <Problem failure={failure} />}
-      {failure === undefined && shown.length === 0 && (
+      {failure === undefined && (running || shown.length === 0) && (
         <p class="hint">
           {running ? 'Comparing …' : 'No attribute sets the two sides apart, beyond chance and the outcome itself.'}
         </p>

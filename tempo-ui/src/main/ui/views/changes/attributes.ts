@@ -90,6 +90,7 @@ export async function attributesOf(
   overlap: boolean,
   changes: Changes,
   signal: AbortSignal,
+  show: (interim: AttributeDifference[]) => void,
 ): Promise<AttributeDifference[]> {
   const hintsOf = (side: keyof Sides, traces: number) => {
     // The current side can be taken out of the baseline only if both have the same subset.
@@ -118,10 +119,14 @@ export async function attributesOf(
   const [current, baseline] = [sides.current, sides.baseline].map(({ query }) =>
     wordsOf(query).map(({ text }) => text),
   );
-  return ranked(
-    await Promise.all(operationsOf(changes).map(compareEnough)),
-    current!.filter((word) => !baseline!.includes(word)),
-  );
+  const chosen = current!.filter((word) => !baseline!.includes(word));
+  const comparisons = [];
+  // One after the other, so that the operation of the first finding does not wait for the rest.
+  for (const operation of operationsOf(changes)) {
+    comparisons.push(await compareEnough(operation));
+    show(ranked(comparisons, chosen));
+  }
+  return ranked(comparisons, chosen);
 }
 
 /**

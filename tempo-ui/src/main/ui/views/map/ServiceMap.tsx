@@ -20,15 +20,10 @@ export function ServiceMap() {
   const view = useView();
   const [again, setAgain] = useState(0);
   const { range, only } = useMeasurable(view, again);
-  const {
-    value: first,
-    failure,
-    running,
-  } = useAnswer(async (signal) => range && callsOf(view.q ?? '', range, signal), [view.q, range, view.tenant]);
-  const second = useNext(first);
-  const third = useNext(second.graph);
-  const value = third.graph ?? second.graph ?? first;
-  const incomplete = second.failure ?? third.failure;
+  const { value, failure, running, isInterim } = useAnswer<Graph | undefined>(
+    async (signal, show) => range && callsOf(view.q ?? '', range, signal, show),
+    [view.q, range, view.tenant],
+  );
   const [all, setAll] = useState(false);
   const shown = mainCalls(value?.calls ?? [], all ? Infinity : CALLS_AT_FIRST);
   useEffect(() => {
@@ -39,11 +34,13 @@ export function ServiceMap() {
       <QueryBar view={view} action="Show" onAgain={() => setAgain((n) => n + 1)} />
       <OnlyTheLast length={only} />
       {failure !== undefined && <Problem failure={failure} />}
-      {incomplete instanceof Error && (
-        <p class="note">{`Links and other servers may be missing, and refusals count as errors: ${visible(incomplete.message)}`}</p>
+      {failure !== undefined && value && (
+        <p class="note">
+          The map is incomplete: it may lack databases, other servers and links, and count refusals as errors.
+        </p>
       )}
       {value && value.places.length > 0 && (
-        <div class={running ? 'older' : ''}>
+        <div class={running && !isInterim ? 'older' : ''}>
           {shown.size < value.calls.length && (
             <div class="summary">
               <p role="status">{`The ${shown.size} of ${value.calls.length.toLocaleString('en')} connections with the most calls or errors. Point at a service to see all of its own.`}</p>
@@ -56,7 +53,7 @@ export function ServiceMap() {
           <Calls places={value.places} calls={[...shown]} view={view} />
         </div>
       )}
-      {value?.places.length === 0 && !running && (
+      {value?.places.length === 0 && !running && failure === undefined && (
         <div class="nothing">
           <h1>No calls in this time</h1>
           <p>The map shows services and databases of the traces that match.</p>
@@ -64,12 +61,6 @@ export function ServiceMap() {
       )}
     </>
   );
-}
-
-/** The graph that follows another, once it is known. */
-function useNext(before: Graph | undefined): { graph?: Graph; failure?: unknown } {
-  const { value, failure } = useAnswer(async (signal) => ({ before, graph: await before?.next?.(signal) }), [before]);
-  return { graph: value?.before === before ? value?.graph : undefined, failure };
 }
 
 function Calls({ places, calls, view }: { places: Place[]; calls: Call[]; view: View }) {

@@ -35,8 +35,6 @@ export interface Call {
 export interface Graph {
   places: Place[];
   calls: Call[];
-  /** Adds what is in no rollup, and may take longer. */
-  next?(signal: AbortSignal): Promise<Graph>;
 }
 
 /** How some spans are counted as calls. */
@@ -77,6 +75,9 @@ const REFUSED = ['span.http.response.status_code', 'span.http.status_code']
 /** SDKs export every five seconds. Until the server's span has arrived, a call looks like an external one. */
 const UNDER_WAY_SECONDS = 15;
 
+/** The services alone are shown only if the map takes longer, since the rest moves them. */
+const SHORT_WAIT_MS = 1000;
+
 const absent = (field: string): Condition => ({ field, operator: '=', value: 'nil' });
 
 /** So many of the calls: up to half of them those with the most errors, the others the busiest. */
@@ -101,14 +102,19 @@ export function exploreLink(place: Place, calls: Call[], { since, start, end }: 
 }
 
 /**
- * The calls between services, and to databases and other servers, in the traces that a query finds. Refusals and links
- * come later, and so do other servers if the figures are partial.
+ * The calls between services, and to databases and other servers, in the traces that a query finds. The graph grows in
+ * steps, which `show` gets: refusals and links are in no rollup, and may take much longer.
  */
-export async function callsOf(query: string, range: Range, signal: AbortSignal): Promise<Graph> {
+export async function callsOf(
+  query: string,
+  range: Range,
+  signal: AbortSignal,
+  show: (interim: Graph) => void,
+): Promise<Graph> {
   let isPartial = false;
-  const ask = async (where: string, measure: string, by: string[], time = range, until = signal) => {
+  const ask = async (where: string, measure: string, by: string[], time = range) => {
     const q = `${inTracesOf(query, where)} | ${measure} by (${by.join(', ')}) with (sample=true)`;
-    const { series = [], message } = await askMetrics({ q, ...time }, until);
+    const { series = [], message } = await askMetrics({ q, ...time }, signal);
     isPartial ||= Boolean(message);
     return series;
   };
@@ -205,76 +211,74 @@ export async function callsOf(query: string, range: Range, signal: AbortSignal):
     externals.push({ where, by: [SERVICE, port, host], find });
     return externals.at(-1)!;
   };
-  const [entries] = await Promise.all([
-    ask(ONE_PER_TRACE, COUNT, [SERVICE]),
-    add({
-      where: BETWEEN,
-      by: [CALLER, SERVICE],
-      find: (series) => call(service(series, CALLER), service(series), conditionsIn(series, CALLER, SERVICE)),
-    }),
-    addByFirst([NAMESPACE, ...HOSTS], databases).then((lacking) => lacking && add(databases(lacking))),
-    addByFirst(HOSTS, servers),
-  ]);
-  entries.forEach((series) => (service(series).entries += countIn(series)));
 
   // In an order that does not depend on which answer came first.
   const sorted = <T>(map: Map<string, T>) => [...map.keys()].sort().map((key) => map.get(key)!);
-  const graph = (hidden: Place[] = []) => {
-    const keys = new Set(hidden.map(({ key }) => key));
-    return structuredClone({
-      places: sorted(places).filter(({ key }) => !keys.has(key)),
-      calls: sorted(calls).filter(({ to }) => !keys.has(to)),
+  const hidden = new Set<string>();
+  const graph = () =>
+    structuredClone({
+      places: sorted(places).filter(({ key }) => !hidden.has(key)),
+      calls: sorted(calls).filter(({ to }) => !hidden.has(to)),
     });
-  };
-  const complete = async (later: AbortSignal, hidden: Place[] = []) => {
-    const failsOutside = graph(hidden).calls.some(
-      ({ to, failed }) => failed > 0 && places.get(to)!.kind === 'external',
-    );
-    const [links, ...refusals] = await Promise.all([
-      serviceLinksOf(query, range, later),
-      ...externals.map(({ where, by }) =>
-        failsOutside ? ask(`status = error && (${REFUSED}) && ${where}`, COUNT, by, range, later) : [],
-      ),
-    ]);
-    externals.forEach(({ find }, i) => {
-      for (const series of refusals[i]!) {
-        const found = find(series);
-        if (found) {
-          const refused = Math.min(found.failed, countIn(series));
-          found.refused += refused;
-          found.failed -= refused;
-        }
-      }
-    });
-    for (const { from, to, spans } of links) {
-      const found = call(place('service', from), place('service', to), spans);
-      found.isLink = found.count === 0;
-    }
-    return graph(hidden);
-  };
-
-  // Rollups count the parts of a split trace, where a call between services looks like one to another server.
-  const doubtful = isPartial ? sorted(places).filter(({ kind }) => kind === 'external') : [];
-  const confirm = async (later: AbortSignal): Promise<Graph> => {
+  /** Rollups count the parts of a split trace, where a call between services looks like one to another server. */
+  const confirm = async (doubtful: Place[]) => {
+    doubtful.forEach(({ key }) => hidden.add(key));
+    show(graph());
+    const where = ['kind = client', ...SYSTEMS.map(absent).map(conditionText)].join(' && ');
     const totals = new Map<string, number>();
-    for (const { by } of externals) {
-      const host = by.at(-1)!;
-      const where = ['kind = client', ...SYSTEMS.map(absent).map(conditionText)].join(' && ');
-      for (const series of await ask(where, COUNT, [PORTS[host]!, host], range, later)) {
+    for (const host of externals.map(({ by }) => by.at(-1)!)) {
+      for (const series of await ask(where, COUNT, [PORTS[host]!, host])) {
         const address = addressIn(series, host);
         totals.set(address, Math.max(totals.get(address) ?? 0, countIn(series)));
       }
     }
-    const all = [...calls.values()];
-    const hidden = doubtful.filter(({ key, name }) =>
-      isService(
-        all.filter(({ to }) => to === key),
-        totals.get(name) ?? 0,
-      ),
-    );
-    return { ...graph(hidden), next: (last) => complete(last, hidden) };
+    for (const { key, name } of doubtful) {
+      const unanswered = [...calls.values()].filter(({ to }) => to === key);
+      if (!isService(unanswered, totals.get(name) ?? 0)) {
+        hidden.delete(key);
+      }
+    }
   };
-  return { ...graph(doubtful), next: doubtful.length > 0 ? confirm : complete };
+  const addRefusals = async ({ where, by, find }: Grouping) => {
+    for (const series of await ask(`status = error && (${REFUSED}) && ${where}`, COUNT, by)) {
+      const found = find(series);
+      if (found) {
+        const refused = Math.min(found.failed, countIn(series));
+        found.refused += refused;
+        found.failed -= refused;
+      }
+    }
+  };
+  const addLinks = async () => {
+    for (const { from, to, spans } of await serviceLinksOf(query, range, signal)) {
+      const found = call(place('service', from), place('service', to), spans);
+      found.isLink = found.count === 0;
+    }
+  };
+
+  const began = performance.now();
+  await add({
+    where: BETWEEN,
+    by: [CALLER, SERVICE],
+    find: (series) => call(service(series, CALLER), service(series), conditionsIn(series, CALLER, SERVICE)),
+  });
+  const onlyServices = setTimeout(show, began + SHORT_WAIT_MS - performance.now(), graph());
+  const [entries] = await Promise.all([
+    ask(ONE_PER_TRACE, COUNT, [SERVICE]),
+    addByFirst([NAMESPACE, ...HOSTS], databases).then((lacking) => lacking && add(databases(lacking))),
+    addByFirst(HOSTS, servers),
+  ]).finally(() => clearTimeout(onlyServices));
+  entries.forEach((series) => (service(series).entries += countIn(series)));
+
+  const outside = sorted(places).filter(({ kind }) => kind === 'external');
+  if (isPartial && outside.length > 0) {
+    await confirm(outside);
+  }
+  const counted = graph();
+  show(counted);
+  const failsOutside = counted.calls.some(({ to, failed }) => failed > 0 && places.get(to)!.kind === 'external');
+  await Promise.all([addLinks(), ...(failsOutside ? externals.map(addRefusals) : [])]);
+  return graph();
 }
 
 /** Whether spans answer most of all calls to a host, and most of the others have succeeded. */
