@@ -1,6 +1,7 @@
 package io.tempo.core.server;
 
 import com.linecorp.armeria.common.ClosedSessionException;
+import com.linecorp.armeria.common.ResponseCompleteException;
 import com.linecorp.armeria.common.stream.ClosedStreamException;
 
 import io.grpc.Status;
@@ -70,7 +71,9 @@ public final class RequestException extends Exception {
         if (cause instanceof RequestException refusal) {
             return refusal;
         }
-        if (cause instanceof ClosedStreamException || cause instanceof ClosedSessionException) {
+        if (cause instanceof ClosedStreamException
+                || cause instanceof ClosedSessionException
+                || cause instanceof ResponseCompleteException) {
             return new RequestException(Status.Code.CANCELLED, "the client closed the connection");
         }
         if (cause instanceof OutOfMemoryError) {
