@@ -54,7 +54,12 @@ record BlockLookups(BlockStore store) {
         Set<TracePlace> found = ConcurrentHashMap.newKeySet();
         Set<UUID> failed = ConcurrentHashMap.newKeySet();
         try {
-            job.begin(Purpose.LOOKUP, SHARD_BYTES * Math.min(PARALLEL_READS, probes.size()));
+            int reads = Math.min(PARALLEL_READS, probes.size());
+            // About one block is opened for each id.
+            long footerBytes = blocks.stream().mapToLong(BlockMeta::footerSize).max().orElse(0);
+            job.begin(
+                    Purpose.LOOKUP,
+                    SHARD_BYTES * reads + footerBytes * Math.min(reads, ids.size()));
             Concurrently.forEach(
                     probes,
                     PARALLEL_READS,
