@@ -40,6 +40,7 @@ final class SampleRun {
     private static final double ENOUGH = 2.0 / 3;
 
     private static final int MAX_GROWTH = 64;
+    private static final double LEAST_WINDOW_SHARE = 0.1;
 
     /**
      * Each block costs a page of every column, so of many small ones only about so many are read.
@@ -116,22 +117,37 @@ final class SampleRun {
         return Math.clamp(USUAL_BYTES / bytes, forLimit / LEAST_PART, forLimit);
     }
 
-    /** The share that is enough if the expected traces match, or else all. */
+    /** The share that is enough if the expected traces match, or else all in the window. */
     private double firstShare(List<PlannedJob> scans) {
         if (bytes <= SMALL_BYTES) {
             return 1;
         }
         double traces = 0;
+        double inWindow = 0;
         for (PlannedJob scan : scans) {
-            traces += scan.bytes() * blockOf(scan).map(SampleRun::tracesPerByte).orElse(0.0);
+            double own = scan.bytes() * blockOf(scan).map(SampleRun::tracesPerByte).orElse(0.0);
+            traces += own;
+            inWindow += own * windowShare(scan);
         }
         long places =
                 extent.isOfAllBlocks()
                         ? scans.stream().map(PlannedJob::place).distinct().count()
                         : 0;
-        double least = Math.max(MARGIN * task.limits().traces(), PAGE_TRACES * places) / traces;
-        double expected = extent.expectedTraces();
-        return expected > 0 ? Math.max(least, shareFor(expected)) : least;
+        double expected = extent.expectedTraces() > 0 ? extent.expectedTraces() : inWindow;
+        return Math.max(
+                shareFor(Math.max(1, expected)), PAGE_TRACES * places / Math.max(1, traces));
+    }
+
+    /** The share of a scan's time that is in the window of the search. */
+    private double windowShare(PlannedJob scan) {
+        double overlap =
+                (double) Math.min(scan.endNanos(), task.endNanos())
+                        - Math.max(scan.startNanos(), task.startNanos());
+        // A few spans with wrong clocks stretch the time of a block.
+        return Math.clamp(
+                overlap / Math.max(1.0, (double) scan.endNanos() - scan.startNanos()),
+                LEAST_WINDOW_SHARE,
+                1);
     }
 
     private static double tracesPerByte(BlockMeta block) {
