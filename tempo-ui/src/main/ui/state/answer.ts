@@ -3,6 +3,9 @@ import { useEffect, useState } from 'preact/hooks';
 import { useRetries } from './retry';
 import { CANCELLED, Work } from './work';
 
+/** Parts of a result that comes sooner would only flicker. */
+const INTERIM_AFTER_MS = 700;
+
 export interface Answer<T> {
   /** The last result; kept while the next one is loading. */
   value?: T;
@@ -25,14 +28,19 @@ export function useAnswer<T>(
   useEffect(() => {
     let interim: T | undefined;
     const work = new Work(() => setAnswer({ value: interim, failure: CANCELLED, running: false }));
+    const due = performance.now() + INTERIM_AFTER_MS;
+    let timer: number | undefined;
     const show = (value: T) => {
-      if (!work.signal.aborted) {
-        interim = value;
-        setAnswer({ value, running: true, isInterim: true });
-      }
+      interim = value;
+      clearTimeout(timer);
+      timer = setTimeout(
+        () => work.signal.aborted || setAnswer({ value, running: true, isInterim: true }),
+        due - performance.now(),
+      );
     };
     const settle = (outcome: Partial<Answer<T>>) => {
       if (!work.signal.aborted) {
+        clearTimeout(timer);
         work.end();
         setAnswer({ ...outcome, running: false });
       }

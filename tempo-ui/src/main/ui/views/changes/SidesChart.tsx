@@ -6,7 +6,7 @@ import { againstOf, isEarlierTime } from '../../query/sides';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { change, type View } from '../../state/url';
-import { densityOf } from '../search/density';
+import { densityOf, type Density } from '../search/density';
 import { Heatmap } from '../search/Heatmap';
 import { countedBy } from '../search/Overview';
 
@@ -23,11 +23,16 @@ export function SidesChart({
   releases: Release[];
 }) {
   const counted = countedBy(view.q ?? '');
-  const { value: density, running } = useAnswer(
-    async (signal) => densityOf(counted, counted.field, (await measurable(range)).range, signal),
+  const {
+    value: density,
+    running,
+    failure,
+  } = useAnswer<Density | undefined>(
+    async (signal, show) => densityOf(counted, counted.field, (await measurable(range)).range, signal, show),
     [counted.all, range],
   );
-  if (!density) {
+  // An interim chart lacks the errors, so it does not stay.
+  if (!density || failure !== undefined) {
     return running ? <div class="durations older" /> : null;
   }
   const against = againstOf(view);

@@ -75,9 +75,6 @@ const REFUSED = ['span.http.response.status_code', 'span.http.status_code']
 /** SDKs export every five seconds. Until the server's span has arrived, a call looks like an external one. */
 const UNDER_WAY_SECONDS = 15;
 
-/** The services alone are shown only if the map takes longer, since the rest moves them. */
-const SHORT_WAIT_MS = 1000;
-
 const absent = (field: string): Condition => ({ field, operator: '=', value: 'nil' });
 
 /** So many of the calls: up to half of them those with the most errors, the others the busiest. */
@@ -256,18 +253,17 @@ export async function callsOf(
     }
   };
 
-  const began = performance.now();
   await add({
     where: BETWEEN,
     by: [CALLER, SERVICE],
     find: (series) => call(service(series, CALLER), service(series), conditionsIn(series, CALLER, SERVICE)),
   });
-  const onlyServices = setTimeout(show, began + SHORT_WAIT_MS - performance.now(), graph());
+  show(graph());
   const [entries] = await Promise.all([
     ask(ONE_PER_TRACE, COUNT, [SERVICE]),
     addByFirst([NAMESPACE, ...HOSTS], databases).then((lacking) => lacking && add(databases(lacking))),
     addByFirst(HOSTS, servers),
-  ]).finally(() => clearTimeout(onlyServices));
+  ]);
   entries.forEach((series) => (service(series).entries += countIn(series)));
 
   const outside = sorted(places).filter(({ kind }) => kind === 'external');

@@ -40,6 +40,7 @@ export async function densityOf(
   measure: string,
   range: Range,
   signal: AbortSignal,
+  show?: (interim: Density) => void,
 ): Promise<Density | undefined> {
   const step = stepOf(range);
   const histogram = async (spans: string) =>
@@ -51,9 +52,10 @@ export async function densityOf(
     return undefined;
   }
   if (step > 1 && 4 * (part.end - part.start) < range.end - range.start) {
-    return densityOf(queries, measure, part, signal);
+    return densityOf(queries, measure, part, signal, show);
   }
   const allFailed = queries.failed === queries.all;
+  show?.(cellsOf(all, allFailed ? all : [], range, step));
   const whole = cellsOf(all, allFailed ? all : await histogram(queries.failed), range, step);
   const spans = whole.cells.reduce((sum, cell) => sum + cell.spans, 0);
   if (
