@@ -3,6 +3,7 @@ package io.tempo.querier.diagnosis;
 import com.google.common.base.Throwables;
 
 import io.tempo.core.search.DetailsHint;
+import io.tempo.querier.frontend.QueueFullException;
 
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -52,7 +53,16 @@ record Sides(TraceSource source, Selection current, Selection baseline) {
 
     private Samples draw(Sample.Request own, Sample.Request before, double maxDataShare)
             throws InterruptedException {
-        Samples both = drawAtOnce(own, before, maxDataShare);
+        Samples both;
+        try {
+            both = drawAtOnce(own, before, maxDataShare);
+        } catch (QueueFullException e) {
+            // The tenant's limit may still allow one query at a time.
+            both =
+                    new Samples(
+                            Sample.ofSomeData(source, own, maxDataShare),
+                            Sample.ofSomeData(source, before, maxDataShare));
+        }
         Sample now = both.current;
         Sample all = both.baseline;
         if (!current.overlaps(baseline) || all.traces().stream().allMatch(now.lacks())) {

@@ -67,6 +67,18 @@ class DiagnosisTest {
     }
 
     @Test
+    void changesAreFoundWithOneQueryAtATime(@TempDir Path data) throws Exception {
+        try (TestTempo limited =
+                        TestTempo.start(data, "query_frontend: {max_outstanding_per_tenant: 1}");
+                TempoClient asker = limited.client()) {
+            // The two sides are not always drawn at the same moment.
+            for (int i = 0; i < 50; i++) {
+                assertThat(asker.get("/api/changes?since=1h").statusCode()).isEqualTo(200);
+            }
+        }
+    }
+
+    @Test
     void groupsKeepFailuresApartFromHandledErrors() throws Exception {
         JsonNode report = client.json("/api/errors?step=5m&" + ALL);
         assertThat(report.path("groups"))
