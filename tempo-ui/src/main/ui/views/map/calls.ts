@@ -3,8 +3,10 @@ import { SERVICE } from '../../api/releases';
 import { fieldNames } from '../../api/tags';
 import { askMetrics } from '../../api/traffic';
 import { literalOf } from '../../api/values';
+import { count } from '../../parts/format';
 import { conditionText, ONE_PER_TRACE, queryOf, type Condition } from '../../query/conditions';
 import { inTracesOf } from '../../query/spanFilters';
+import { reportNote } from '../../state/partial';
 import type { Range } from '../../state/range';
 import type { View } from '../../state/url';
 import { serviceLinksOf } from './linkedServices';
@@ -234,6 +236,11 @@ export async function callsOf(
       if (!isService(unanswered, totals.get(name) ?? 0)) {
         hidden.delete(key);
       }
+    }
+    if (hidden.size > 0) {
+      reportNote(
+        `The map leaves out the unanswered calls to ${count(hidden.size, 'host')} whose other calls reach a service.`,
+      );
     }
   };
   const addRefusals = async ({ where, by, find }: Grouping) => {

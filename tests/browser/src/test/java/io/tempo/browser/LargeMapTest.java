@@ -82,6 +82,7 @@ class LargeMapTest {
         browser.run(MARK_AS_PARTIAL);
         browser.click("nav a", "Map");
         browser.see(".calls", "bank.example");
+        browser.see(".note", "unanswered calls to 1 host");
         assertThat(callees(browser))
                 .containsExactlyInAnyOrder("cart", "stock", "stock.local", "bank.example");
 
