@@ -322,8 +322,7 @@ final class BlockTraceTable implements TraceTable {
     private boolean isDecoded(TableColumn column) {
         return column instanceof NumberField number && numbers[number.ordinal()] != null
                 || column instanceof StringField text && strings[text.ordinal()] != null
-                || column == TableColumn.Derived.TRACE_IDS
-                        && (traceIds != null || rows.keptTraceIds() != null);
+                || column == TableColumn.Derived.TRACE_IDS && rows.hasTraceIds();
     }
 
     @Override

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 
@@ -25,10 +26,6 @@ public final class IndexWriter {
     private final List<HeldPage> held = new ArrayList<>();
     private final long maxBytes;
     private long size;
-    private long heldBytes;
-
-    /** Of the pages that the head lists, which are those that a day file repeats. */
-    private long listedBytes;
 
     private record HeldPage(String part, int number, StoredPage stored) {}
 
@@ -50,6 +47,14 @@ public final class IndexWriter {
 
     /** The stored bytes that parts may still add; may be negative. Parts have to keep to it. */
     public long spareBytes() {
+        // A day file repeats the pages that the head lists. Held pages have no place yet.
+        long listedBytes =
+                parts.values().stream()
+                        .flatMap(List::stream)
+                        .filter(Objects::nonNull)
+                        .mapToLong(IndexPage::length)
+                        .sum();
+        long heldBytes = held.stream().mapToLong(page -> page.stored.length()).sum();
         return (maxBytes - size - listedBytes) / 2 - heldBytes;
     }
 
@@ -76,7 +81,6 @@ public final class IndexWriter {
     public int headPage(String part, byte[] content) {
         int number = add(part, null);
         held.add(new HeldPage(part, number, StoredPage.of(content)));
-        heldBytes += held.getLast().stored.length();
         return number;
     }
 
@@ -94,7 +98,6 @@ public final class IndexWriter {
     private int add(String part, IndexPage page) {
         List<IndexPage> pages = parts.computeIfAbsent(part, _ -> new ArrayList<>());
         pages.add(page);
-        listedBytes += page == null ? 0 : page.end() - page.offset();
         return pages.size() - 1;
     }
 

@@ -152,7 +152,9 @@ final class SummaryBuilder {
     }
 
     private static boolean fit(List<byte[]> pages, long maxBytes) {
-        return pages.stream().mapToLong(page -> StoredPage.of(page).length()).sum() <= maxBytes;
+        // Most summaries fit uncompressed, which saves compressing them twice.
+        return pages.stream().mapToLong(page -> page.length).sum() <= maxBytes
+                || pages.stream().mapToLong(page -> StoredPage.of(page).length()).sum() <= maxBytes;
     }
 
     /** The pages of values, the smallest fields last; then the directory. */
