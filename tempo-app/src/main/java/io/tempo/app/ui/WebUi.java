@@ -24,6 +24,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -38,6 +41,10 @@ import java.util.zip.GZIPInputStream;
 public final class WebUi {
 
     private static final String FOLDER = "/io/tempo/ui/";
+
+    /** A system property with a folder that is served in place of the UI in the jar. */
+    private static final String FOLDER_PROPERTY = "tempo.ui.folder";
+
     private static final Pattern FILE = Pattern.compile("[\\w-]+\\.(js|css|svg)");
     private static final Map<String, MediaType> TYPES =
             Map.of(
@@ -178,8 +185,14 @@ public final class WebUi {
     }
 
     private static Optional<byte[]> read(String name) {
-        try (InputStream in = WebUi.class.getResourceAsStream(FOLDER + name)) {
+        String folder = System.getProperty(FOLDER_PROPERTY);
+        try (InputStream in =
+                folder == null
+                        ? WebUi.class.getResourceAsStream(FOLDER + name)
+                        : Files.newInputStream(Path.of(folder, name))) {
             return in == null ? Optional.empty() : Optional.of(in.readAllBytes());
+        } catch (NoSuchFileException missing) {
+            return Optional.empty();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
