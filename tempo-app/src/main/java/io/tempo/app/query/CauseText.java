@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.Quantity;
+import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpJson;
-import io.tempo.core.search.TraceDetails;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.querier.job.TraceColumns;
 

@@ -6,7 +6,7 @@ import io.tempo.app.client.ApiRequest;
 import io.tempo.app.client.TempoApi;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.TimeOptions;
-import io.tempo.core.search.DetailsHint;
+import io.tempo.core.cause.DetailsHint;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -5,10 +5,10 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 
+import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpJson;
-import io.tempo.core.search.TraceDetails;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;

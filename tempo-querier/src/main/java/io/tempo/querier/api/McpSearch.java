@@ -3,7 +3,7 @@ package io.tempo.querier.api;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.QueryParams;
 
-import io.tempo.core.search.DetailsHint;
+import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.tempopb.SearchResponse;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.QueryParams;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.otlp.OtlpException;
-import io.tempo.core.search.TraceDetails;
 import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.querier.api.mcp.Tool;

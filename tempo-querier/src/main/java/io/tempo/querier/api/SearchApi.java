@@ -2,7 +2,7 @@ package io.tempo.querier.api;
 
 import com.linecorp.armeria.common.HttpResponse;
 
-import io.tempo.core.search.DetailsHint;
+import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.SearchMetrics;
 import io.tempo.core.tempopb.SearchResponse;

@@ -7,8 +7,8 @@ import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.SetMultimap;
 
+import io.tempo.core.cause.Peers;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.search.Peers;
 import io.tempo.core.tempopb.TraceCall;
 
 import java.util.ArrayDeque;

@@ -7,9 +7,9 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toList;
 
-import io.tempo.core.search.DetailsHint;
-import io.tempo.core.search.Outcome;
-import io.tempo.core.search.TraceDetails;
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.search.TraceMatch;
 
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis;
 
+import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.search.DetailsHint;
 
 import java.util.Comparator;
 import java.util.List;

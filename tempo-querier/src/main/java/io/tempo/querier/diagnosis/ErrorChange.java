@@ -3,7 +3,7 @@ package io.tempo.querier.diagnosis;
 import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
-import io.tempo.core.search.Outcome;
+import io.tempo.core.cause.Outcome;
 
 import java.util.Optional;
 import java.util.function.Predicate;

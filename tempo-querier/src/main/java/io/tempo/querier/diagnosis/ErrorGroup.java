@@ -3,8 +3,8 @@ package io.tempo.querier.diagnosis;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.summingDouble;
 
+import io.tempo.core.cause.Outcome;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.search.Outcome;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceCause;
 

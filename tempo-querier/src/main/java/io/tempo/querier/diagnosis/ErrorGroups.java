@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis;
 
-import io.tempo.core.search.DetailsHint;
-import io.tempo.core.search.Outcome;
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.cause.Outcome;
 import io.tempo.core.tempopb.TraceCause;
 
 import java.util.ArrayList;

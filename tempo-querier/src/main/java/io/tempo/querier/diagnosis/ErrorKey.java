@@ -2,7 +2,7 @@ package io.tempo.querier.diagnosis;
 
 import com.google.common.hash.Hashing;
 
-import io.tempo.core.search.Peers;
+import io.tempo.core.cause.Peers;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceCause;
 

@@ -4,9 +4,9 @@ import static java.util.stream.Collectors.toSet;
 
 import com.google.common.collect.Lists;
 
+import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.AnswerTooLargeException;
-import io.tempo.core.search.DetailsHint;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.frontend.SampleAnswer;
 import io.tempo.querier.frontend.SampleAnswer.Drawn;

@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis;
 
-import io.tempo.core.search.DetailsHint;
+import io.tempo.core.cause.DetailsHint;
 
 /**
  * Whether traces were sampled before they were stored.

@@ -2,7 +2,7 @@ package io.tempo.querier.diagnosis;
 
 import com.google.common.base.Throwables;
 
-import io.tempo.core.search.DetailsHint;
+import io.tempo.core.cause.DetailsHint;
 import io.tempo.querier.frontend.QueueFullException;
 
 import java.util.concurrent.ExecutionException;

@@ -2,7 +2,7 @@ package io.tempo.querier.diagnosis;
 
 import static java.util.stream.Collectors.joining;
 
-import io.tempo.core.search.Outcome;
+import io.tempo.core.cause.Outcome;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceRequest;
 

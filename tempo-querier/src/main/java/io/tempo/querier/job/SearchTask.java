@@ -1,11 +1,11 @@
 package io.tempo.querier.job;
 
+import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.search.DetailsHint;
 import io.tempo.core.search.SearchExecutor;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TagSearch;

@@ -1,6 +1,8 @@
 package io.tempo.querier.job;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.columns.SpanTable;
@@ -8,8 +10,6 @@ import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.search.DetailsHint;
-import io.tempo.core.search.TraceDetails;
 
 /** Turns traces that were put together into columns, so that queries can be asked of them. */
 public final class TraceColumns {

@@ -286,7 +286,10 @@ public final class IndexStore {
     private IndexEntry checked(IndexEntry index) {
         try {
             return new IndexEntry(
-                    index.key(), index.size(), index.blocks(), !FlatTablePart.isIn(open(index)));
+                    index.key(),
+                    index.size(),
+                    index.blocks(),
+                    !FlatTablePart.isCurrentIn(open(index)));
         } catch (IOException e) {
             log.debug("{} is checked at the next survey: {}", index.key(), e.getMessage());
             return index;

@@ -155,7 +155,10 @@ public final class SpanTable implements TraceTable {
     public synchronized StringColumn strings(StringField field) {
         StringColumn column = texts.get(field);
         if (column == null) {
-            column = new StringColumn(loadStrings(field), c.strings);
+            column =
+                    field == StringField.SPAN_OUTCOME
+                            ? SpanOutcomes.compute(this, this::spanEntries)
+                            : new StringColumn(loadStrings(field), c.strings);
             texts.put(field, column);
         }
         return column;
@@ -204,7 +207,7 @@ public final class SpanTable implements TraceTable {
 
     @Override
     public boolean mayContain(StringField field, byte[] value) {
-        return occurs(value);
+        return field == StringField.SPAN_OUTCOME || occurs(value);
     }
 
     @Override
@@ -232,6 +235,12 @@ public final class SpanTable implements TraceTable {
     @Override
     public long bytesRead() {
         return 0;
+    }
+
+    /** Cheaper than {@link #attributeEntries} for a few keys, and keeps nothing. */
+    private AttributeEntries spanEntries(String key) {
+        Integer id = keys(AttributeScope.SPAN).get(key);
+        return id == null ? null : AttributeEntries.of(loadAttribute(AttributeScope.SPAN, id));
     }
 
     private synchronized TraceSummaries summaries() {
@@ -300,6 +309,7 @@ public final class SpanTable implements TraceTable {
             case SPAN_NAME -> inOrder(c.spanName, spans, n);
             case SPAN_STATUS_MESSAGE -> inOrder(c.spanStatusMessage, spans, n);
             case SPAN_TRACE_STATE -> inOrder(c.spanTraceState, spans, n);
+            case SPAN_OUTCOME -> throw new IllegalArgumentException(field + " is not stored");
             case SCOPE_NAME -> c.scopeName;
             case SCOPE_VERSION -> c.scopeVersion;
             case EVENT_NAME -> inOrder(c.eventName, events(), events().length);

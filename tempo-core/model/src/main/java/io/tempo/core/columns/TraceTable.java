@@ -235,6 +235,8 @@ public interface TraceTable {
         SPAN_STATUS_MESSAGE,
         /** Owner: span. */
         SPAN_TRACE_STATE,
+        /** Owner: span. Not stored in blocks, but computed by {@link SpanOutcomes}. */
+        SPAN_OUTCOME,
         /** Owner: scope. */
         SCOPE_NAME,
         /** Owner: scope. */

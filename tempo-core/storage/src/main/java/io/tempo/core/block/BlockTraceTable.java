@@ -7,6 +7,7 @@ import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.ValueProbe;
@@ -468,6 +469,9 @@ final class BlockTraceTable implements TraceTable {
     }
 
     private StringColumn readStrings(StringField field) throws IOException {
+        if (field == StringField.SPAN_OUTCOME) {
+            return SpanOutcomes.compute(this, key -> attributeEntries(AttributeScope.SPAN, key));
+        }
         if (schema.spanLinks >= 0) {
             if (field == StringField.LINK_TRACE_ID) {
                 return new StringColumn(encodedLinks().linkTraceId, encodedLinks().strings);
@@ -479,7 +483,8 @@ final class BlockTraceTable implements TraceTable {
         int owners =
                 switch (field) {
                     case TRACE_ROOT_NAME, TRACE_ROOT_SERVICE -> traceCount();
-                    case SPAN_NAME, SPAN_STATUS_MESSAGE, SPAN_TRACE_STATE -> spanCount();
+                    case SPAN_NAME, SPAN_STATUS_MESSAGE, SPAN_TRACE_STATE, SPAN_OUTCOME ->
+                            spanCount();
                     case SCOPE_NAME, SCOPE_VERSION -> scopeCount();
                     case EVENT_NAME -> spanEventStart()[spanCount()];
                     case LINK_TRACE_ID, LINK_SPAN_ID -> spanLinkStart()[spanCount()];
@@ -497,6 +502,7 @@ final class BlockTraceTable implements TraceTable {
                     trees.rootTexts(
                             new StringColumn(data.ids(), data.strings()), this::internService);
             case SPAN_NAME,
+                    SPAN_OUTCOME,
                     SCOPE_NAME,
                     SCOPE_VERSION,
                     EVENT_NAME,

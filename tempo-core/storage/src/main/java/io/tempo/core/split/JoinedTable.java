@@ -305,7 +305,8 @@ public final class JoinedTable implements TraceTable {
     private StringColumn joinStrings(StringField field) {
         return switch (field) {
             case TRACE_ROOT_NAME, TRACE_ROOT_SERVICE -> ofRoots(field);
-            case SPAN_NAME, SPAN_STATUS_MESSAGE, SPAN_TRACE_STATE -> owners(SPAN).strings(field);
+            case SPAN_NAME, SPAN_STATUS_MESSAGE, SPAN_TRACE_STATE, SPAN_OUTCOME ->
+                    owners(SPAN).strings(field);
             case SCOPE_NAME, SCOPE_VERSION -> owners(INSTRUMENTATION).strings(field);
             case EVENT_NAME -> owners(EVENT).strings(field);
             case LINK_TRACE_ID, LINK_SPAN_ID -> owners(LINK).strings(field);

@@ -1,5 +1,6 @@
 package io.tempo.core.search;
 
+import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.Texts;
 import io.tempo.core.columns.TraceTable;

@@ -1,5 +1,6 @@
 package io.tempo.core.search;
 
+import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQlException;

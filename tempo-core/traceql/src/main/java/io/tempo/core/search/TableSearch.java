@@ -1,6 +1,9 @@
 package io.tempo.core.search;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.cause.DetailsReader;
+import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;

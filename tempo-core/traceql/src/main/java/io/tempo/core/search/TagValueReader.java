@@ -49,6 +49,7 @@ final class TagValueReader {
         switch (intrinsic) {
             case NAME -> readText(StringField.SPAN_NAME, selection.spans());
             case STATUS_MESSAGE -> readText(StringField.SPAN_STATUS_MESSAGE, selection.spans());
+            case SPAN_OUTCOME -> readText(StringField.SPAN_OUTCOME, selection.spans());
             case ROOT_NAME -> readText(StringField.TRACE_ROOT_NAME, selection.traces());
             case ROOT_SERVICE_NAME -> readText(StringField.TRACE_ROOT_SERVICE, selection.traces());
             case EVENT_NAME ->
@@ -66,6 +67,7 @@ final class TagValueReader {
                     KIND,
                     DURATION,
                     TRACE_DURATION,
+                    TRACE_OUTCOME,
                     SPAN_ID,
                     SPAN_PARENT_ID,
                     SPAN_CHILD_COUNT,

@@ -1,6 +1,7 @@
 package io.tempo.core.search;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
+import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.ServiceStats;
 import io.tempo.core.tempopb.TraceSearchMetadata;

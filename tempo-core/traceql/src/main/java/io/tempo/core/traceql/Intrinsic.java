@@ -12,10 +12,14 @@ public enum Intrinsic {
     /** 16 lower-case hex digits; zeros for a root. */
     SPAN_PARENT_ID("span:parentID", StaticType.STRING, Level.SPAN),
     SPAN_CHILD_COUNT("span:childCount", StaticType.INT, Level.SPAN),
+    /** Not in Tempo. A word of {@link io.tempo.core.model.SpanOutcome}. */
+    SPAN_OUTCOME("span:outcome", StaticType.STRING, Level.SPAN),
     NESTED_SET_LEFT("nestedSetLeft", StaticType.INT, Level.SPAN),
     NESTED_SET_RIGHT("nestedSetRight", StaticType.INT, Level.SPAN),
     NESTED_SET_PARENT("nestedSetParent", StaticType.INT, Level.SPAN),
     TRACE_DURATION("traceDuration", StaticType.DURATION, Level.TRACE),
+    /** Not in Tempo. As {@link #SPAN_OUTCOME} for the request; or "handled" or "undecided". */
+    TRACE_OUTCOME("trace:outcome", StaticType.STRING, Level.TRACE),
     ROOT_NAME("rootName", StaticType.STRING, Level.TRACE),
     ROOT_SERVICE_NAME("rootServiceName", StaticType.STRING, Level.TRACE),
     /** Lower-case hex digits without leading zeros. */

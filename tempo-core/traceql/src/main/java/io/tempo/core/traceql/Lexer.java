@@ -43,6 +43,7 @@ final class Lexer {
                     "consumer",
                     "duration",
                     "childCount",
+                    "outcome",
                     "name",
                     "status",
                     "statusMessage",

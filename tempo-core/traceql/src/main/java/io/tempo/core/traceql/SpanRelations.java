@@ -1,5 +1,6 @@
 package io.tempo.core.traceql;
 
+import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.traceql.FieldExpression.BinaryOperation;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
@@ -17,6 +18,8 @@ import java.util.stream.Stream;
 
 /** Tells what a validated query can know from a part of a trace. */
 public final class SpanRelations {
+    private static final Static OK = new Static.StringValue(SpanOutcome.OK.word());
+
     private SpanRelations() {}
 
     /** Whether the result for a span depends on other spans of its trace. */
@@ -193,6 +196,13 @@ public final class SpanRelations {
                 // Only such comparisons cannot fail on spans that the query would not have tested.
                 if (isOfSpan(field) && !relates(condition)) {
                     ofOneSpan.add(condition);
+                } else if (needsError(condition)) {
+                    required.add(
+                            new BinaryOperation(
+                                    Operator.NOT_EQUAL,
+                                    new IntrinsicField(Intrinsic.SPAN_OUTCOME, field.at()),
+                                    new Literal(OK, field.at()),
+                                    field.at()));
                 } else if (isOfRoot(field) || !relates(condition)) {
                     required.add(condition);
                 }
@@ -202,6 +212,20 @@ public final class SpanRelations {
                 .reduce((a, b) -> new BinaryOperation(Operator.AND, a, b, a.at()))
                 .ifPresent(required::addFirst);
         return required;
+    }
+
+    /** Only a trace with an error in some span has another outcome than "ok". */
+    private static boolean needsError(FieldExpression condition) {
+        return condition
+                        instanceof
+                        BinaryOperation(
+                                Operator operator,
+                                IntrinsicField(Intrinsic field, _),
+                                Literal(Static value, _),
+                                _)
+                && field == Intrinsic.TRACE_OUTCOME
+                && operator
+                        == (value.text().equals(OK.text()) ? Operator.NOT_EQUAL : Operator.EQUAL);
     }
 
     /** Conditions on events and links stay apart: whether they share one depends on the query. */

@@ -75,6 +75,7 @@ public final class TraceFilterQuery {
     static boolean needsTrace(Intrinsic intrinsic) {
         return switch (intrinsic) {
             case TRACE_DURATION,
+                    TRACE_OUTCOME,
                     ROOT_NAME,
                     ROOT_SERVICE_NAME,
                     TRACE_ID,
@@ -88,6 +89,7 @@ public final class TraceFilterQuery {
                     DURATION,
                     STATUS,
                     STATUS_MESSAGE,
+                    SPAN_OUTCOME,
                     KIND,
                     SPAN_ID,
                     SPAN_PARENT_ID,

@@ -6,6 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.io.Resources;
 
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.tempopb.TraceCause;

@@ -3,6 +3,7 @@ package io.tempo.core.search;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.model.TraceId;
 
 import org.junit.jupiter.api.Test;

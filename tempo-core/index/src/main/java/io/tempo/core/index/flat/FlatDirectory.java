@@ -36,7 +36,9 @@ record FlatDirectory(
 
     /** Whether the table knows a column's values, be it that no span has any. */
     boolean covers(String name) {
-        return columns.containsKey(name) ? !columns.get(name).isEmpty() : isComplete;
+        return columns.containsKey(name)
+                ? !columns.get(name).isEmpty()
+                : isComplete && !name.equals(FlatColumns.OUTCOME);
     }
 
     Optional<IndexPage> dictionary(String name) {

@@ -1,15 +1,17 @@
 package io.tempo.core.index.flat;
 
+import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.ValueType;
-import io.tempo.core.traceql.Status;
 
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -46,10 +48,10 @@ final class FlatOrder {
         spans = sorted(spans, keys);
 
         long[] parents = table.numbers(NumberField.SPAN_NESTED_SET_PARENT);
-        long[] statuses = table.numbers(NumberField.SPAN_STATUS);
+        IntFunction<SpanOutcome> outcomes = SpanOutcomes.of(table);
         int[] tierRows = new int[TIERS];
         for (int span = 0; span < keys.length; span++) {
-            keys[span] = parents[span] < 0 ? 0 : statuses[span] == Status.ERROR.code() ? 1 : 2;
+            keys[span] = parents[span] < 0 ? 0 : outcomes.apply(span) != SpanOutcome.OK ? 1 : 2;
             tierRows[keys[span]]++;
         }
         spans = sorted(spans, keys);

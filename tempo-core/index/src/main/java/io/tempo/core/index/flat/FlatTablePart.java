@@ -26,6 +26,15 @@ public final class FlatTablePart implements IndexPart {
         return file.pageCount(DIRECTORIES) == file.rowGroups();
     }
 
+    /** Whether the index of a block has flat tables with the outcomes of this version. */
+    public static boolean isCurrentIn(IndexFile file) throws IOException {
+        return isIn(file)
+                && (file.rowGroups() == 0
+                        || FlatDirectory.decode(file.page(DIRECTORIES, 0), file.size())
+                                .columns()
+                                .containsKey(FlatColumns.OUTCOME));
+    }
+
     @Override
     public Builder builder(BlockReader block, long memoryBytes) {
         double traceBytes = (double) block.meta().size() / Math.max(1, block.meta().totalObjects());

@@ -1,11 +1,14 @@
 package io.tempo.core.index.rollup;
 
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.TraceQl;
+
+import java.util.Optional;
 
 /**
  * Something that all spans of a group have in common.
@@ -18,6 +21,8 @@ record Dimension(Type type, FieldExpression expression, String text) {
     static final Dimension NAME = of(Type.TEXT, "name");
     static final Dimension KIND = of(Type.CODE, "kind");
     static final Dimension STATUS = of(Type.CODE, "status");
+    static final Dimension OUTCOME = of(Type.TEXT, "span:outcome");
+    static final Dimension TRACE_OUTCOME = of(Type.TEXT, "trace:outcome");
     static final Dimension ROOT = of(Type.CONDITION, "nestedSetParent < 0");
 
     /** What the value of a dimension is. */
@@ -54,6 +59,13 @@ record Dimension(Type type, FieldExpression expression, String text) {
     /** The column of a {@link Type#CODE}. */
     NumberField codes() {
         return equals(KIND) ? NumberField.SPAN_KIND : NumberField.SPAN_STATUS;
+    }
+
+    /** The column of a text that every span has; empty for other dimensions. */
+    Optional<StringField> texts() {
+        return equals(NAME)
+                ? Optional.of(StringField.SPAN_NAME)
+                : equals(OUTCOME) ? Optional.of(StringField.SPAN_OUTCOME) : Optional.empty();
     }
 
     /** The key of the span attribute that stands for it in a table of groups. */

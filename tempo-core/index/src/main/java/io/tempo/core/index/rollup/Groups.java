@@ -5,7 +5,6 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
-import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.rows.RowTable;
@@ -41,9 +40,9 @@ final class Groups {
         }
     }
 
-    /** Version 0.4 left out the names of spans where they were too many. */
-    boolean hasAllDimensions() {
-        return values.length == view.dimensions.size();
+    /** Earlier versions stored only the first dimensions of a view. */
+    int dimensionCount() {
+        return values.length;
     }
 
     /** The first group of a tier; after the last tier, the number of groups. */
@@ -80,9 +79,9 @@ final class Groups {
     private void put(RowTable rows, Dimension dimension, String key, long[] column) {
         if (dimension.type() == Dimension.Type.CODE) {
             rows.numbers.put(dimension.codes(), column);
-        } else if (dimension.equals(Dimension.NAME)) {
+        } else if (dimension.texts().isPresent()) {
             int[] ids = Arrays.stream(column).mapToInt(id -> (int) id - 1).toArray();
-            rows.strings.put(StringField.SPAN_NAME, new StringColumn(ids, texts));
+            rows.strings.put(dimension.texts().orElseThrow(), new StringColumn(ids, texts));
         } else {
             byte[] types = new byte[column.length];
             long[] bits = column.clone();
@@ -157,7 +156,7 @@ final class Groups {
         long[][] values = new long[dimensions][tierStart[view.tiers()]];
         for (int d = 0; d < dimensions; d++) {
             Dimension dimension = view.dimensions.get(d);
-            int least = dimension.equals(Dimension.NAME) ? 1 : 0;
+            int least = dimension.texts().isPresent() ? 1 : 0;
             for (int group = 0; group < values[d].length; group++) {
                 long value = in.readZigzag();
                 if (dimension.type() == Dimension.Type.TEXT

@@ -48,7 +48,7 @@ final class Reading {
     static Optional<Reading> plan(
             ViewQuery query, TimeAxis axis, IndexFile file, int member, Directory directory) {
         Groups groups = directory.views().get(query.view());
-        if (groups == null || !groups.hasAllDimensions()) {
+        if (groups == null || groups.dimensionCount() < query.dimensionCount()) {
             return Optional.empty();
         }
         Reading reading = new Reading(query, axis, directory.timeline(), groups);

@@ -2,6 +2,7 @@ package io.tempo.core.index.rollup;
 
 import static io.tempo.core.index.rollup.Dimension.KIND;
 import static io.tempo.core.index.rollup.Dimension.NAME;
+import static io.tempo.core.index.rollup.Dimension.OUTCOME;
 import static io.tempo.core.index.rollup.Dimension.ROOT;
 import static io.tempo.core.index.rollup.Dimension.SERVICE;
 import static io.tempo.core.index.rollup.Dimension.STATUS;
@@ -24,7 +25,11 @@ enum View {
     /** One span of each trace, for the heat map of a search. */
     TRACES(
             Intrinsic.TRACE_DURATION,
-            List.of(SERVICE, STATUS, Dimension.of(Dimension.Type.IN_TRACE, "status = error")),
+            List.of(
+                    SERVICE,
+                    STATUS,
+                    Dimension.of(Dimension.Type.IN_TRACE, "status = error"),
+                    Dimension.TRACE_OUTCOME),
             "nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = \"\""
                     + " && trace:rootService = \"\")"),
 
@@ -34,7 +39,8 @@ enum View {
             List.of(
                     SERVICE,
                     STATUS,
-                    Dimension.of(Dimension.Type.TEXT, "parent.resource.service.name")),
+                    Dimension.of(Dimension.Type.TEXT, "parent.resource.service.name"),
+                    OUTCOME),
             "parent.resource.service.name != resource.service.name"),
 
     /** Calls to databases and other servers that send no spans, for the service map. */
@@ -47,7 +53,8 @@ enum View {
                     Dimension.of(Dimension.Type.TEXT, "span.db.system"),
                     Dimension.of(Dimension.Type.TEXT, "span.db.namespace"),
                     Dimension.of(Dimension.Type.TEXT, "span.server.address"),
-                    Dimension.of(Dimension.Type.INTEGER, "span.server.port")),
+                    Dimension.of(Dimension.Type.INTEGER, "span.server.port"),
+                    OUTCOME),
             "kind = client",
             "span:childCount = 0"),
 
@@ -55,7 +62,7 @@ enum View {
      * All spans, in three tiers, so that queries about roots or requests read only those. Only this
      * view has exemplars and totals.
      */
-    OPERATIONS(Intrinsic.DURATION, List.of(SERVICE, STATUS, KIND, ROOT, NAME));
+    OPERATIONS(Intrinsic.DURATION, List.of(SERVICE, STATUS, KIND, ROOT, NAME, OUTCOME));
 
     static final int ROOTS = 0;
     static final int REQUESTS = 1;

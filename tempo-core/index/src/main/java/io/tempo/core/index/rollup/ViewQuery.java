@@ -33,12 +33,14 @@ import java.util.Optional;
 /**
  * One function of a query, translated to the groups of a view. Immutable.
  *
+ * @param dimensionCount how many of the view's first dimensions a rollup must have
  * @param filter selects rows of {@link Groups#table()}
  * @param by fields of these rows
  * @param precision that it needs of counts; empty if it needs {@link Totals} instead
  */
 record ViewQuery(
         View view,
+        int dimensionCount,
         QueryPlan filter,
         List<Field> by,
         Optional<Precision> precision,
@@ -75,9 +77,12 @@ record ViewQuery(
         private final List<String> required;
         private final List<String> unmet;
         private boolean covered = true;
+        private int dimensionCount;
 
         Translation(View view) {
             this.view = view;
+            // Exemplars have the names of their spans.
+            this.dimensionCount = view.dimensions.indexOf(Dimension.NAME) + 1;
             this.required = view.conditions.stream().map(FieldExpression::text).toList();
             this.unmet = new ArrayList<>(required);
         }
@@ -96,7 +101,13 @@ record ViewQuery(
             List<Field> by = function.by().stream().map(this::field).toList();
             return covered && unmet.isEmpty()
                     ? Optional.of(
-                            new ViewQuery(view, Filters.plan(conditions), by, precision, exemplars))
+                            new ViewQuery(
+                                    view,
+                                    dimensionCount,
+                                    Filters.plan(conditions),
+                                    by,
+                                    precision,
+                                    exemplars))
                     : Optional.empty();
         }
 
@@ -187,7 +198,9 @@ record ViewQuery(
             if (dimension.isEmpty()) {
                 return uncovered(field);
             }
-            return field instanceof Attribute ? column(dimension.get(), field.at()) : field;
+            return field instanceof Attribute || dimension.get().equals(Dimension.TRACE_OUTCOME)
+                    ? column(dimension.get(), field.at())
+                    : field;
         }
 
         /** The test of a condition whose outcome is stored with the groups. */
@@ -199,9 +212,18 @@ record ViewQuery(
         }
 
         private Optional<Dimension> use(Dimension.Type type, FieldExpression expression) {
-            return view.dimensions.stream()
-                    .filter(one -> one.type() == type && one.text().equals(expression.text()))
-                    .findFirst();
+            Optional<Dimension> found =
+                    view.dimensions.stream()
+                            .filter(
+                                    one ->
+                                            one.type() == type
+                                                    && one.text().equals(expression.text()))
+                            .findFirst();
+            found.ifPresent(
+                    one ->
+                            dimensionCount =
+                                    Math.max(dimensionCount, view.dimensions.indexOf(one) + 1));
+            return found;
         }
 
         private static Attribute column(Dimension dimension, Position at) {

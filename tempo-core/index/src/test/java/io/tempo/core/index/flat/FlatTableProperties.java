@@ -353,7 +353,14 @@ final class FlatTableProperties {
                                                 "span.x",
                                                 "trace:duration")));
         String by =
-                pick(random, List.of("", " by (%s)", " by (%s, status)", " by (name, rootName)"))
+                pick(
+                                random,
+                                List.of(
+                                        "",
+                                        " by (%s)",
+                                        " by (%s, status)",
+                                        " by (span:outcome)",
+                                        " by (name, rootName)"))
                         .formatted(pick(random, ATTRIBUTES));
         return "{ " + condition(random, 2) + " } | " + function + by;
     }
@@ -382,6 +389,7 @@ final class FlatTableProperties {
                                     "nestedSetParent < 0",
                                     "nestedSetParent > 1",
                                     "status = error",
+                                    "span:outcome = \"failed\"",
                                     "kind != client",
                                     "name = \"\"",
                                     "span.x = nil",

@@ -161,14 +161,25 @@ class RollupProperties {
                                                     "{ (%s) && " + SERVICE + " != \"a\" }",
                                                     "({ status = error } && { %1$s }) | { %1$s }")
                                             .formatted(ONE_PER_TRACE)
-                                    + function(random, "trace:duration", SERVICE, "status");
+                                    + function(
+                                            random,
+                                            "trace:duration",
+                                            SERVICE,
+                                            "status",
+                                            "trace:outcome");
                     case 1 ->
                             "{ %s != %s%s }"
                                             .formatted(
                                                     CALLER,
                                                     SERVICE,
                                                     pick(random, "", " && " + CALLER + " = \"b\""))
-                                    + function(random, "duration", CALLER, SERVICE, "status");
+                                    + function(
+                                            random,
+                                            "duration",
+                                            CALLER,
+                                            SERVICE,
+                                            "status",
+                                            "span:outcome");
                     case 2 ->
                             "{ kind = client && span:childCount = 0 && %s }"
                                             .formatted(
@@ -202,7 +213,13 @@ class RollupProperties {
     private static String operations(Random random) {
         String filter = "{ " + condition(random, 2) + " }";
         return (random.nextInt(5) == 0 ? filter + " | { " + condition(random, 1) + " }" : filter)
-                + function(random, "duration", SERVICE, "name", "kind", "status");
+                + function(
+                        random,
+                        "duration",
+                        SERVICE,
+                        "name",
+                        "kind",
+                        pick(random, "status", "span:outcome"));
     }
 
     private static String condition(Random random, int depth) {
@@ -228,6 +245,7 @@ class RollupProperties {
                             "nestedSetParent < 0",
                             "nestedSetParent < 3",
                             "status = error",
+                            "span:outcome != \"ok\"",
                             "span:status != ok",
                             "kind = server",
                             "kind != client",

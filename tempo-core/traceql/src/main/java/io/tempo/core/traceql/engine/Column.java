@@ -17,6 +17,9 @@ sealed interface Column {
     /** Text. */
     record Text(StringField field, Level level) implements Column {}
 
+    /** Text that no table keeps; see {@link TableContext#traceOutcomes}. */
+    record TraceOutcome() implements Column {}
+
     /** Ids, text in the language and numbers or bytes in the table. */
     enum Id implements Column {
         TRACE_ID,
@@ -62,6 +65,8 @@ sealed interface Column {
             case STATUS -> new Numbers(NumberField.SPAN_STATUS, Type.STATUS, Level.SPAN);
             case STATUS_MESSAGE -> new Text(StringField.SPAN_STATUS_MESSAGE, Level.SPAN);
             case KIND -> new Numbers(NumberField.SPAN_KIND, Type.KIND, Level.SPAN);
+            case SPAN_OUTCOME -> new Text(StringField.SPAN_OUTCOME, Level.SPAN);
+            case TRACE_OUTCOME -> new TraceOutcome();
             case SPAN_ID -> Id.SPAN_ID;
             case SPAN_PARENT_ID -> Id.SPAN_PARENT_ID;
             case SPAN_CHILD_COUNT ->
@@ -93,6 +98,7 @@ sealed interface Column {
         return switch (this) {
             case Numbers numbers -> numbers.level;
             case Text text -> text.level;
+            case TraceOutcome _ -> Level.TRACE;
             case Id id ->
                     switch (id) {
                         case TRACE_ID -> Level.TRACE;

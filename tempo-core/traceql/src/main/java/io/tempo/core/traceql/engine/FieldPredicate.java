@@ -207,6 +207,7 @@ final class FieldPredicate extends Predicate {
                 yield number == null
                         || table.bounds(numbers.field()).map(number::mayPass).orElse(true);
             }
+            case Column.TraceOutcome _ -> true;
             case Column.Id id -> true;
             case Column.Nothing nothing -> equalText() == null;
         };
@@ -248,6 +249,7 @@ final class FieldPredicate extends Predicate {
                 switch (column) {
                     case Column.Numbers numbers -> 2;
                     case Column.Text text -> 4;
+                    case Column.TraceOutcome _ -> 40;
                     case Column.Id id -> 6;
                     case Column.Key key -> 8;
                     case Column.UnscopedKey unscoped -> 16;

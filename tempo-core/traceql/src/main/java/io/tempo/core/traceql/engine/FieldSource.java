@@ -49,10 +49,8 @@ abstract class FieldSource {
                 byte type = numbers.type();
                 yield (owner, out) -> out.setNumber(type, values[owner]);
             }
-            case Column.Text text -> {
-                StringColumn strings = table.strings(text.field());
-                yield (owner, out) -> out.setText(strings.strings(), strings.ids()[owner]);
-            }
+            case Column.Text text -> textReader(table.strings(text.field()));
+            case Column.TraceOutcome _ -> textReader(context.traceOutcomes());
             case Column.Id id -> idReader(table, id);
             case Column.Key key -> {
                 AttributeColumn values = table.attribute(key.scope(), key.key());
@@ -63,6 +61,10 @@ abstract class FieldSource {
             case Column.UnscopedKey unscoped -> throw new IllegalArgumentException(unscoped.key());
             case Column.Nothing nothing -> (owner, out) -> out.setNil();
         };
+    }
+
+    private static OwnerReader textReader(StringColumn texts) {
+        return (owner, out) -> out.setText(texts.strings(), texts.ids()[owner]);
     }
 
     private static OwnerReader idReader(TraceTable table, Column.Id id) {

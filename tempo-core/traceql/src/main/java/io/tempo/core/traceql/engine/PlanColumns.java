@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.engine;
 
+import io.tempo.core.cause.TraceOutcomes;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringField;
@@ -81,6 +82,7 @@ public final class PlanColumns {
         switch (Column.of(field)) {
             case Column.Numbers numbers -> columns.add(numbers.field());
             case Column.Text text -> columns.add(text.field());
+            case Column.TraceOutcome _ -> columns.addAll(TraceOutcomes.COLUMNS);
             case Column.Id.TRACE_ID -> columns.add(TableColumn.Derived.TRACE_IDS);
             case Column.Id.SPAN_ID -> columns.add(NumberField.SPAN_ID);
             case Column.Id.SPAN_PARENT_ID -> columns.add(NumberField.SPAN_PARENT_ID);

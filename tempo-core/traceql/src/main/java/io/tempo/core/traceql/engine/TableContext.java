@@ -1,7 +1,9 @@
 package io.tempo.core.traceql.engine;
 
+import io.tempo.core.cause.TraceOutcomes;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.traceql.SearchWords;
 
 import java.util.Arrays;
@@ -20,6 +22,7 @@ final class TableContext {
     private final Map<SearchWords, WordMatches> wordMatches = new HashMap<>();
     private int[] spanTrace;
     private int[] parents;
+    private StringColumn traceOutcomes;
 
     TableContext(
             TraceTable table, CompiledRegexes regexes, Dialect dialect, BooleanSupplier cancelled) {
@@ -73,6 +76,14 @@ final class TableContext {
             parents = new ParentResolver(table).parents();
         }
         return parents;
+    }
+
+    /** The outcome of each trace. */
+    StringColumn traceOutcomes() {
+        if (traceOutcomes == null) {
+            traceOutcomes = TraceOutcomes.compute(table);
+        }
+        return traceOutcomes;
     }
 
     /** Where the table has some words. */

@@ -1,8 +1,8 @@
-package io.tempo.core.search;
+package io.tempo.core.cause;
 
-import static io.tempo.core.search.SpanTree.NONE;
+import static io.tempo.core.cause.SpanTree.NONE;
 
-import io.tempo.core.search.Propagation.Failure;
+import io.tempo.core.cause.Propagation.Failure;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.Arrays;

@@ -1,8 +1,8 @@
-package io.tempo.core.search;
+package io.tempo.core.cause;
 
 import com.google.common.base.Ascii;
 
-import io.tempo.core.search.SpanTexts.Value;
+import io.tempo.core.cause.SpanTexts.Value;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;
 

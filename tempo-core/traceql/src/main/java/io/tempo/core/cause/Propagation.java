@@ -1,6 +1,6 @@
-package io.tempo.core.search;
+package io.tempo.core.cause;
 
-import static io.tempo.core.search.SpanTree.NONE;
+import static io.tempo.core.cause.SpanTree.NONE;
 
 import io.tempo.core.traceql.SpanKind;
 

@@ -1,4 +1,4 @@
-package io.tempo.core.search;
+package io.tempo.core.cause;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.tempopb.TraceCall;
@@ -51,7 +51,8 @@ public record TraceDetails(
         return new DetailsReader(table, hint).read(trace);
     }
 
-    static TraceDetails fromProto(TraceSearchMetadata trace) {
+    /** The details in the answer of a querier. */
+    public static TraceDetails fromProto(TraceSearchMetadata trace) {
         return new TraceDetails(
                 Outcome.of(trace.getOutcome(), trace.hasCause(), trace.getOtherErrorCount() > 0),
                 trace.getRequest(),
@@ -72,7 +73,8 @@ public record TraceDetails(
         return addTo(TraceSearchMetadata.newBuilder()).build();
     }
 
-    TraceSearchMetadata.Builder addTo(TraceSearchMetadata.Builder trace) {
+    /** Sets the fields of the details. */
+    public TraceSearchMetadata.Builder addTo(TraceSearchMetadata.Builder trace) {
         cause.ifPresent(trace::setCause);
         if (!request.equals(NONE.request)) {
             trace.setRequest(request);
@@ -85,13 +87,14 @@ public record TraceDetails(
     }
 
     /** These details, or those of another part of the trace if that has more to say. */
-    TraceDetails or(TraceDetails other) {
+    public TraceDetails or(TraceDetails other) {
         boolean saysLittle =
                 equals(NONE) || (outcome == Outcome.NO_ERRORS && !request.getName().isEmpty());
         return saysLittle || (cause.isEmpty() && other.cause.isPresent()) ? other : this;
     }
 
-    long memoryBytes() {
+    /** Heap bytes, about. */
+    public long memoryBytes() {
         long bytes = (long) CALL_BYTES * calls.size() + 2L * request.getSerializedSize();
         for (TraceCause error : otherErrors) {
             bytes += memoryBytes(error);

@@ -1,4 +1,4 @@
-package io.tempo.core.search;
+package io.tempo.core.cause;
 
 import java.util.regex.Pattern;
 

@@ -1,4 +1,4 @@
-package io.tempo.core.search;
+package io.tempo.core.cause;
 
 import com.google.common.primitives.Ints;
 

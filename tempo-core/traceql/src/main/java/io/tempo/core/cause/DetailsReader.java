@@ -1,4 +1,4 @@
-package io.tempo.core.search;
+package io.tempo.core.cause;
 
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
@@ -17,13 +17,14 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** Computes the {@link TraceDetails} of traces of one table. Not thread-safe. */
-final class DetailsReader {
+public final class DetailsReader {
 
     private static final List<TableColumn> COLUMNS =
             List.of(
                     NumberField.SPAN_PARENT_ID,
                     NumberField.SPAN_KIND,
                     NumberField.SPAN_STATUS,
+                    StringField.SPAN_OUTCOME,
                     StringField.SPAN_NAME,
                     StringField.SPAN_TRACE_STATE,
                     new TableColumn.AttributeKeys(AttributeScope.SPAN),
@@ -43,18 +44,19 @@ final class DetailsReader {
     private final DetailsHint hint;
     private final SpanTexts texts;
 
-    DetailsReader(TraceTable table, DetailsHint hint) {
+    public DetailsReader(TraceTable table, DetailsHint hint) {
         this.table = table;
         this.hint = hint;
         this.texts = new SpanTexts(table);
     }
 
     /** What every trace needs for a hint. */
-    static List<TableColumn> columns(DetailsHint hint) {
+    public static List<TableColumn> columns(DetailsHint hint) {
         return hint == DetailsHint.SAMPLING ? List.of(StringField.SPAN_TRACE_STATE) : COLUMNS;
     }
 
-    TraceDetails read(int trace) {
+    /** The details of a trace, by its position in the table. */
+    public TraceDetails read(int trace) {
         if (hint == DetailsHint.SAMPLING) {
             return sampling(trace);
         }

@@ -1,0 +1,152 @@
+package io.tempo.core.model;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * How current and earlier semantic conventions, Zipkin, OpenTracing, Envoy and Micrometer spell
+ * what a span did and how it ended. Lists are keys of span attributes, the preferred one first.
+ *
+ * <p>Indexes store outcomes. A change that gives a span another outcome needs new versions of the
+ * rollups and of the flat table's column; see docs/index-format.md.
+ */
+public final class Conventions {
+
+    public static final List<String> HTTP_STATUS =
+            List.of("http.response.status_code", "http.status_code");
+
+    /** The HTTP status, but only on spans that also have {@link #MICROMETER_OUTCOME}. */
+    public static final String MICROMETER_STATUS = "status";
+
+    public static final String MICROMETER_OUTCOME = "outcome";
+
+    public static final List<String> RPC_STATUS =
+            List.of(
+                    "rpc.grpc.status_code",
+                    "rpc.response.status_code",
+                    "rpc.status_code",
+                    "grpc.status_code",
+                    "rpc.connect_rpc.error_code");
+
+    /** A code or the class of an exception. Only failed operations have it. */
+    public static final String ERROR_TYPE = "error.type";
+
+    /** Results that travel in the body of a response; see {@link #isFailedResult}. */
+    public static final List<String> RESULT =
+            List.of(
+                    "gen_ai.response.finish_reasons",
+                    "ai.response.finishReason",
+                    "graphql.outcome",
+                    "cicd.pipeline.result",
+                    "cicd.pipeline.task.run.result");
+
+    public static final List<String> ERROR_CODE = List.of("db.response.status_code", ERROR_TYPE);
+    public static final List<String> ERROR_MESSAGE =
+            List.of("error.message", "error.msg", "exception.message", "grpc.message", "error");
+    public static final List<String> HOST =
+            List.of(
+                    "server.address",
+                    "net.peer.name",
+                    "peer.hostname",
+                    "service.peer.name",
+                    "peer.service");
+    public static final List<String> IP_ADDRESS =
+            List.of("network.peer.address", "net.peer.ip", "peer.ipv4");
+    public static final List<String> PORT = List.of("server.port", "net.peer.port", "peer.port");
+    public static final List<String> URL = List.of("url.full", "http.url");
+    public static final List<String> PATH = List.of("url.path", "http.path", "http.target");
+    public static final List<String> STATEMENT =
+            List.of("db.query.text", "db.statement", "sql.query", "jdbc.query[0]");
+    public static final List<String> GRAPHQL_OPERATION =
+            List.of("graphql.operation.type", "graphql.operation");
+
+    /** By number, as in grpc/doc/statuscodes.md. */
+    private static final List<String> GRPC_CODES =
+            List.of(
+                    "OK",
+                    "CANCELLED",
+                    "UNKNOWN",
+                    "INVALID_ARGUMENT",
+                    "DEADLINE_EXCEEDED",
+                    "NOT_FOUND",
+                    "ALREADY_EXISTS",
+                    "PERMISSION_DENIED",
+                    "RESOURCE_EXHAUSTED",
+                    "FAILED_PRECONDITION",
+                    "ABORTED",
+                    "OUT_OF_RANGE",
+                    "UNIMPLEMENTED",
+                    "INTERNAL",
+                    "UNAVAILABLE",
+                    "DATA_LOSS",
+                    "UNAUTHENTICATED");
+
+    private static final Pattern FAILURE_EVENT =
+            Pattern.compile("(?i)^error$|(^|\\.)exception$|(^|[ ._-])fail(ed|ure)$");
+    private static final Pattern FAILED_RESULT =
+            Pattern.compile("(?i)(\\w+_)?error|failure|timeout");
+
+    private Conventions() {}
+
+    /** What an HTTP status means; empty if the text is none. */
+    public static Optional<SpanOutcome> ofHttpStatus(String text) {
+        int code = code(text);
+        if (code < 100 || code > 599) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                switch (code / 100) {
+                    case 5 -> SpanOutcome.FAILED;
+                    case 4 -> code == 499 ? SpanOutcome.CANCELLED : SpanOutcome.REFUSED;
+                    default -> SpanOutcome.OK;
+                });
+    }
+
+    /** What the number or name of a gRPC status means; empty if the text is neither. */
+    public static Optional<SpanOutcome> ofRpcStatus(String text) {
+        return switch (rpcStatusName(text).toUpperCase(Locale.ROOT)) {
+            case "OK" -> Optional.of(SpanOutcome.OK);
+            case "CANCELLED", "CANCELED" -> Optional.of(SpanOutcome.CANCELLED);
+            // google/rpc/code.proto maps these to HTTP 4xx.
+            case "INVALID_ARGUMENT",
+                    "NOT_FOUND",
+                    "ALREADY_EXISTS",
+                    "PERMISSION_DENIED",
+                    "RESOURCE_EXHAUSTED",
+                    "FAILED_PRECONDITION",
+                    "ABORTED",
+                    "OUT_OF_RANGE",
+                    "UNAUTHENTICATED" ->
+                    Optional.of(SpanOutcome.REFUSED);
+            case String name ->
+                    GRPC_CODES.contains(name) ? Optional.of(SpanOutcome.FAILED) : Optional.empty();
+        };
+    }
+
+    /** The name for the number of a gRPC status; any other text is returned as it is. */
+    public static String rpcStatusName(String text) {
+        int number = code(text);
+        return number >= 0 && number < GRPC_CODES.size() ? GRPC_CODES.get(number) : text;
+    }
+
+    /** A number of up to three digits; -1 for any other text. */
+    private static int code(String text) {
+        return !text.isEmpty()
+                        && text.length() <= 3
+                        && text.chars().allMatch(c -> c >= '0' && c <= '9')
+                ? Integer.parseInt(text)
+                : -1;
+    }
+
+    /** Whether an event of this name reports an error, as "exception" and "job failed" do. */
+    public static boolean isFailureEvent(String name) {
+        return FAILURE_EVENT.matcher(name).find();
+    }
+
+    /** Whether a value of a {@link #RESULT} reports an error. */
+    public static boolean isFailedResult(String value) {
+        return FAILED_RESULT.matcher(value).matches();
+    }
+}

@@ -1,0 +1,28 @@
+package io.tempo.core.model;
+
+import java.util.Locale;
+
+/** How a span ended, by all that it reports: the values of TraceQL's {@code span:outcome}. */
+public enum SpanOutcome {
+    /** The span has no sign of an error. */
+    OK,
+    /** It has an error that is neither a refusal nor a cancellation. */
+    FAILED,
+    /** Its response is HTTP 4xx, or a gRPC code of that meaning. */
+    REFUSED,
+    /** Its response says that the caller stopped waiting: HTTP 499, or gRPC's CANCELLED. */
+    CANCELLED;
+
+    /** The TraceQL condition for spans with any outcome but {@link #OK}. */
+    public static final String ANY_ERROR = "span:outcome != \"ok\"";
+
+    /** The value in queries and answers. */
+    public String word() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** The TraceQL condition for spans with this outcome. */
+    public String condition() {
+        return "span:outcome = \"" + word() + '"';
+    }
+}

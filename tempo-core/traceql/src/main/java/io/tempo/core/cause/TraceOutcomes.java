@@ -1,0 +1,68 @@
+package io.tempo.core.cause;
+
+import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.SpanOutcomes;
+import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.model.SpanOutcome;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+
+/** Computes TraceQL's {@code trace:outcome}: the {@link Outcome} of each trace of a table. */
+public final class TraceOutcomes {
+
+    /** The columns that are read for all traces. Others are read only for those with errors. */
+    public static final List<TableColumn> COLUMNS =
+            List.of(StringField.SPAN_OUTCOME, TableColumn.Derived.STRUCTURE);
+
+    private static final List<Outcome> BY_ID = List.of(Outcome.values());
+    private static final ByteStrings WORDS =
+            ByteStrings.copyOf(
+                    BY_ID.stream()
+                            .map(
+                                    outcome ->
+                                            outcome == Outcome.NO_ERRORS
+                                                    ? SpanOutcome.OK.word()
+                                                    : outcome.word())
+                            .map(word -> word.getBytes(StandardCharsets.UTF_8))
+                            .toArray(byte[][]::new));
+
+    private TraceOutcomes() {}
+
+    /** A column with a row for each trace. */
+    public static StringColumn compute(TraceTable table) {
+        int[] ids = new int[table.traceCount()];
+        int[] withErrors = withErrors(table);
+        if (withErrors.length > 0) {
+            TraceTable selected = table.select(withErrors);
+            selected.readAhead(DetailsReader.columns(DetailsHint.CAUSE));
+            SpanTexts texts = new SpanTexts(selected);
+            texts.readAhead();
+            for (int i = 0; i < withErrors.length; i++) {
+                ids[withErrors[i]] =
+                        BY_ID.indexOf(new Cause(new SpanTree(selected, i), texts).outcome());
+            }
+        }
+        return new StringColumn(ids, WORDS);
+    }
+
+    private static int[] withErrors(TraceTable table) {
+        IntFunction<SpanOutcome> outcomes = SpanOutcomes.of(table);
+        int[] first = table.traceSpanStart();
+        IntStream.Builder traces = IntStream.builder();
+        for (int trace = 0; trace < table.traceCount(); trace++) {
+            for (int span = first[trace]; span < first[trace + 1]; span++) {
+                if (outcomes.apply(span) != SpanOutcome.OK) {
+                    traces.add(trace);
+                    break;
+                }
+            }
+        }
+        return traces.build().toArray();
+    }
+}
