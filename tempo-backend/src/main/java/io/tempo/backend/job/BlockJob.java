@@ -1,9 +1,7 @@
 package io.tempo.backend.job;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.split.Place;
 
 import java.time.LocalDate;
 import java.util.List;
@@ -59,13 +57,12 @@ public record BlockJob(
      */
     public record Search(TraceChoice traces, List<BlockMeta> others) implements Operation {}
 
-    /** Those of {@code all} blocks that may have other parts of the traces of {@code inputs}. */
-    public static List<BlockMeta> neighbours(List<BlockMeta> inputs, List<BlockMeta> all) {
-        Bounds times = inputs.stream().map(Place::timesOf).reduce(Bounds::union).orElseThrow();
+    /** All blocks but the inputs: only the worker sees how far the parts of a trace lead. */
+    public static List<BlockMeta> others(List<BlockMeta> inputs, List<BlockMeta> all) {
         List<UUID> own = inputs.stream().map(BlockMeta::blockId).toList();
         return all.stream()
-                .filter(other -> Place.areNear(times, Place.timesOf(other)))
                 .filter(other -> !own.contains(other.blockId()))
+                .map(other -> other.withReplaces(List.of()))
                 .toList();
     }
 

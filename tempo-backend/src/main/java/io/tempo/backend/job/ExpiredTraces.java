@@ -3,11 +3,14 @@ package io.tempo.backend.job;
 import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.SpanRelations;
 
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Traces whose retention has ended. The first rule that matches a trace decides.
@@ -64,5 +67,24 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
                         rule ->
                                 MatchingTraces.of(TraceSelector.parse(rule.query))
                                         .readsAllAttributes());
+    }
+
+    /** The parts of one trace. */
+    public interface Parts {
+        boolean anyMatches(MatchingTraces query) throws IOException;
+    }
+
+    /** Whether a trace is expired; empty if that depends on a rule that needs it in one piece. */
+    public Optional<Boolean> judgeByParts(Parts parts) throws IOException {
+        for (Rule rule : rules) {
+            Query query = TraceSelector.parse(rule.query);
+            if (SpanRelations.needsWholeTraces(query)) {
+                return Optional.empty();
+            }
+            if (parts.anyMatches(MatchingTraces.of(query))) {
+                return Optional.of(rule.expired);
+            }
+        }
+        return Optional.of(others);
     }
 }

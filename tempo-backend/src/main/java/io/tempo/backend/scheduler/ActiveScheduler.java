@@ -469,6 +469,9 @@ final class ActiveScheduler {
         }
         ledger.change(state -> state.without(job).with(failures));
         ended(job, false, reason);
+        if (job.kind() == JobKind.RETENTION) {
+            context.metrics().retentionErrors.increment();
+        }
         LOG.warn(
                 "{} of {} blocks of tenant {} failed: {}",
                 job.kind().text(),

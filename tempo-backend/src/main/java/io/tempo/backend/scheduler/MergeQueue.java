@@ -75,7 +75,7 @@ final class MergeQueue {
         BlockJob.Operation operation(List<BlockMeta> live) {
             return expired == null
                     ? new BlockJob.Merge()
-                    : new BlockJob.Drop(expired, BlockJob.neighbours(inputs, live));
+                    : new BlockJob.Drop(expired, BlockJob.others(inputs, live));
         }
     }
 

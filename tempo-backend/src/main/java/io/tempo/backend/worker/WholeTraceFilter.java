@@ -1,30 +1,41 @@
 package io.tempo.backend.worker;
 
+import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.TraceChoice;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.merge.DropFilter;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.split.JoinedTable;
 import io.tempo.core.split.Place;
 import io.tempo.core.split.SplitFinder;
 import io.tempo.core.split.TraceBatches;
+import io.tempo.core.split.TraceChains;
 import io.tempo.core.storage.blocks.BlockStore;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 
 /**
  * Applies a filter to whole traces. The traces that a job's blocks share with each other or with
- * their neighbours are judged in advance, with all their parts. For one thread.
+ * other blocks are judged in advance, with all their parts. For one thread.
  */
 final class WholeTraceFilter implements DropFilter {
+    private static final Logger LOG = LoggerFactory.getLogger(WholeTraceFilter.class);
+
     private final DropFilter filter;
     private final TraceIds split;
     private final TraceIds chosen;
@@ -41,8 +52,8 @@ final class WholeTraceFilter implements DropFilter {
      * @param filter the filter of {@code traces}
      * @param others blocks that may have other parts of them
      * @param maxTraceBytes heap bytes that one trace may take
-     * @throws IOException if a block cannot be read or a trace is too large, since a trace is never
-     *     judged by a part
+     * @throws IOException if a block cannot be read or a trace is too large for a redaction to
+     *     judge
      */
     static DropFilter of(
             TraceChoice traces,
@@ -52,31 +63,54 @@ final class WholeTraceFilter implements DropFilter {
             List<BlockMeta> others,
             long maxTraceBytes)
             throws IOException {
-        List<Place> places =
-                Stream.concat(inputs.stream(), others.stream())
-                        .map(block -> Place.of(store, block))
-                        .toList();
         BooleanSupplier interrupted = Thread.currentThread()::isInterrupted;
         try {
-            SplitFinder.Found found =
-                    SplitFinder.find(places, inputs.size(), Long.MAX_VALUE, interrupted);
-            if (!found.failures().isEmpty()) {
-                Exception first = found.failures().getFirst();
-                throw new IOException(
-                        "looking for other parts of its traces failed: " + first.getMessage(),
-                        first);
-            }
-            Judge judge = new Judge(traces, filter, maxTraceBytes, new TraceIds.Builder());
-            new TraceBatches(
-                            TraceBatches.shares(places, found.byPlace()),
-                            maxTraceBytes,
-                            interrupted)
-                    .forEach(judge);
-            return new WholeTraceFilter(
-                    filter, TraceIds.union(found.byPlace()), judge.chosen.build());
+            List<TraceBatches.Share> shares =
+                    findParts(places(store, inputs), places(store, others), interrupted);
+            Judge judge = new Judge(traces, filter, shares, maxTraceBytes, new TraceIds.Builder());
+            new TraceBatches(shares, maxTraceBytes, interrupted).forEach(judge);
+            TraceIds split =
+                    TraceIds.union(shares.stream().map(TraceBatches.Share::traces).toList());
+            return new WholeTraceFilter(filter, split, judge.chosen.build());
         } catch (CancellationException e) {
             throw new InterruptedIOException(e.getMessage());
         }
+    }
+
+    private static List<Place> places(BlockStore store, List<BlockMeta> blocks) {
+        return blocks.stream().map(block -> Place.of(store, block)).toList();
+    }
+
+    /** Compares all ids with the inputs' neighbours, and follows the split traces from there. */
+    private static List<TraceBatches.Share> findParts(
+            List<Place> inputs, List<Place> others, BooleanSupplier interrupted)
+            throws IOException {
+        Bounds times = inputs.stream().map(Place::times).reduce(Bounds::union).orElseThrow();
+        List<Place> near = new ArrayList<>(inputs);
+        List<Place> far = new ArrayList<>();
+        others.forEach(other -> (Place.areNear(times, other.times()) ? near : far).add(other));
+        SplitFinder.Found found =
+                SplitFinder.find(near, inputs.size(), Long.MAX_VALUE, interrupted);
+        if (!found.failures().isEmpty()) {
+            Exception first = found.failures().getFirst();
+            throw new IOException(
+                    "looking for other parts of its traces failed: " + first.getMessage(), first);
+        }
+        TraceChains<Place> chains = new TraceChains<>(far, Place::times);
+        for (int i = 0; i < near.size(); i++) {
+            chains.add(near.get(i), found.byPlace().get(i));
+        }
+        for (var lookups = chains.next(); !lookups.isEmpty(); lookups = chains.next()) {
+            for (var lookup : lookups.entrySet()) {
+                Place place = lookup.getKey();
+                for (int run = 0; run < place.runs(); run++) {
+                    chains.add(place, place.ids(run).filter(lookup.getValue()::contains));
+                }
+            }
+        }
+        return chains.parts().entrySet().stream()
+                .map(part -> new TraceBatches.Share(part.getKey(), part.getValue()))
+                .toList();
     }
 
     @Override
@@ -92,7 +126,11 @@ final class WholeTraceFilter implements DropFilter {
     }
 
     private record Judge(
-            TraceChoice traces, DropFilter filter, long maxTraceBytes, TraceIds.Builder chosen)
+            TraceChoice traces,
+            DropFilter filter,
+            List<TraceBatches.Share> shares,
+            long maxTraceBytes,
+            TraceIds.Builder chosen)
             implements TraceBatches.Visitor {
         @Override
         public boolean needsAttributes() {
@@ -106,9 +144,35 @@ final class WholeTraceFilter implements DropFilter {
 
         @Override
         public void tooLarge(TraceId trace) throws IOException {
-            throw new IOException(
-                    "the query needs all spans of trace %s, which take more than %d MiB; raise the backend-worker's heap (-Xmx), or redact this trace by its id, without a time range"
-                            .formatted(trace.toHex(), maxTraceBytes >> 20));
+            if (!(traces instanceof ExpiredTraces expired)) {
+                throw new IOException(
+                        "the query needs all spans of trace %s, which take more than %d MiB; raise the backend-worker's heap (-Xmx), or redact this trace by its id, without a time range"
+                                .formatted(trace.toHex(), maxTraceBytes >> 20));
+            }
+            Optional<Boolean> verdict = expired.judgeByParts(query -> matchesAnyPart(query, trace));
+            if (verdict.isEmpty()) {
+                LOG.warn(
+                        "keeping trace {} as long as its blocks: a retention rule needs all its"
+                            + " spans, which take more than {} MiB",
+                        trace.toHex(),
+                        maxTraceBytes >> 20);
+            } else if (verdict.get()) {
+                chosen.add(trace);
+            }
+        }
+
+        private boolean matchesAnyPart(MatchingTraces query, TraceId trace) throws IOException {
+            TraceIds id = TraceIds.of(List.of(trace));
+            for (TraceBatches.Share share : shares) {
+                if (share.traces().contains(trace)) {
+                    for (TraceTable part : share.place().parts(id, ReadGate.OPEN).orElseThrow()) {
+                        if (!query.in(part).isEmpty()) {
+                            return true;
+                        }
+                    }
+                }
+            }
+            return false;
         }
     }
 }

@@ -222,7 +222,7 @@ final class Simulation {
         return write(tenant, new UUID(0, ++blocks), data.columns());
     }
 
-    private BlockMeta write(TenantId tenant, UUID id, SpanColumns columns) throws IOException {
+    BlockMeta write(TenantId tenant, UUID id, SpanColumns columns) throws IOException {
         BlockStore store = store();
         BlockSpec spec = BlockSpec.of(id, tenant.value(), BlockVersion.VPARQUET5);
         try (BlockWriter block = store.create(spec)) {
@@ -233,7 +233,7 @@ final class Simulation {
         }
     }
 
-    private BlockStore store() {
+    BlockStore store() {
         return new BlockStore(objects, 1 << 20, 1 << 20, new ColumnCache(1 << 20));
     }
 

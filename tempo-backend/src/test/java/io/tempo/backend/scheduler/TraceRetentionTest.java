@@ -118,4 +118,16 @@ class TraceRetentionTest {
         assertThat(world.spans()).containsExactly(11L, 12L);
         assertThat(pass(DAY)).isZero();
     }
+
+    @Test
+    void aChainOfPartsStaysWithItsTrace() throws IOException {
+        for (int part = 1; part <= 4; part++) {
+            world.block(world.clock.instant().minusSeconds(part * 3000L), 11 + part, 21 + part);
+        }
+        pass(Duration.ofHours(2));
+
+        pass(DAY.multipliedBy(4));
+
+        assertThat(world.spans()).containsExactly(11L, 12L, 13L, 14L, 15L);
+    }
 }

@@ -3,6 +3,8 @@ package io.tempo.backend.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tempo.backend.job.ExpiredTraces;
+import io.tempo.backend.job.TraceChoice;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
@@ -70,7 +72,14 @@ class WholeTraceFilterTest {
     }
 
     private List<TraceId> search(String query, long maxBytes) throws IOException {
-        TraceSelector traces = selector(query);
+        return chosen(selector(query), maxBytes);
+    }
+
+    private List<TraceId> expiredUnless(String query) throws IOException {
+        return chosen(new ExpiredTraces(List.of(new ExpiredTraces.Rule(query, false)), true), 1);
+    }
+
+    private List<TraceId> chosen(TraceChoice traces, long maxBytes) throws IOException {
         TraceTable part = store.open(blocks.getFirst()).table(0);
         return WholeTraceFilter.of(
                         traces,
@@ -110,5 +119,12 @@ class WholeTraceFilterTest {
                                 "{ parent.span.user = nil }",
                                 "{} !> {}"))
                 .allMatch(query -> selector(query).needsWholeTraces());
+    }
+
+    @Test
+    void retentionJudgesATraceThatIsTooLargeByItsPartsOrKeepsIt() throws IOException {
+        assertThat(expiredUnless("{ span:id = `0000000000000004` }")).isEmpty();
+        assertThat(expiredUnless("{ status = error }")).containsExactly(TRACE);
+        assertThat(expiredUnless("{} | count() > 9")).isEmpty();
     }
 }

@@ -122,7 +122,7 @@ public final class RedactionRun {
         if (isSearching(redaction)) {
             List<BlockMeta> all =
                     traces.needsWholeTraces() ? parts.expired().withLive(tenant) : List.of();
-            return new BlockJob.Search(traces, BlockJob.neighbours(List.of(block), all));
+            return new BlockJob.Search(traces, BlockJob.others(List.of(block), all));
         }
         if (traces.needsSearch()) {
             return new BlockJob.Drop(new FoundTraces(redaction.lists()));

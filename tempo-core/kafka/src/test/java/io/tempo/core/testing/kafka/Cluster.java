@@ -38,6 +38,7 @@ final class Cluster {
     private boolean searchesWithinBatches = true;
     private long offsetRetentionMillis = Long.MAX_VALUE / 2;
     private boolean up = true;
+    private boolean reportsTopicIds = true;
     private long topicsMade;
 
     Cluster(Timeline time) {
@@ -125,6 +126,14 @@ final class Cluster {
 
     void offsetRetentionMillis(long millis) {
         offsetRetentionMillis = millis;
+    }
+
+    void reportTopicIds(boolean reports) {
+        reportsTopicIds = reports;
+    }
+
+    Uuid reportedId(Topic topic) {
+        return reportsTopicIds ? topic.id() : Uuid.ZERO_UUID;
     }
 
     void searchWithinBatches(boolean within) {

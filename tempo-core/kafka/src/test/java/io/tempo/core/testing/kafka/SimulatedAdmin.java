@@ -185,7 +185,8 @@ class SimulatedAdmin implements SimulatedClient {
     private TopicDescription describe(Topic topic) {
         List<TopicPartitionInfo> partitions =
                 topic.describe(cluster.node).stream().map(SimulatedAdmin::describe).toList();
-        return new TopicDescription(topic.name(), false, partitions, Set.of(), topic.id());
+        return new TopicDescription(
+                topic.name(), false, partitions, Set.of(), cluster.reportedId(topic));
     }
 
     private static TopicPartitionInfo describe(PartitionInfo partition) {

@@ -212,6 +212,11 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
         time.locked(() -> cluster.searchWithinBatches(within));
     }
 
+    /** Whether topics are described with their ids, or with zero as by older Redpanda. */
+    public void reportTopicIds(boolean reports) {
+        time.locked(() -> cluster.reportTopicIds(reports));
+    }
+
     /** A policy of the brokers refuses topics that are made with this setting. */
     public void forbidTopicSetting(String name) {
         time.locked(() -> cluster.forbidSetting(name));

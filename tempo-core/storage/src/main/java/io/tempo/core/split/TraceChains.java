@@ -1,0 +1,79 @@
+package io.tempo.core.split;
+
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.TraceIds;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * Says where the other parts of a trace can be: in the places that are {@linkplain Place#areNear
+ * near} one with a part, then in those near these, and so on until no part is added.
+ *
+ * <p>It reads nothing itself. The caller looks up what {@link #next} returns, reports the parts
+ * with {@link #add}, and repeats this until {@code next} is empty. Not thread-safe.
+ *
+ * @param <P> identifies a place; used as a map key
+ */
+public final class TraceChains<P> {
+    private final List<P> candidates;
+    private final Function<P, Bounds> times;
+    private final Map<P, TraceIds> parts = new LinkedHashMap<>();
+    private final Map<P, TraceIds> unfollowed = new HashMap<>();
+    private final Map<P, TraceIds> asked = new HashMap<>();
+
+    /**
+     * Begins without any part.
+     *
+     * @param candidates the places that have not been searched for the traces yet
+     * @param times of a place's spans, in unix nanoseconds
+     */
+    public TraceChains(Collection<P> candidates, Function<P, Bounds> times) {
+        this.candidates = List.copyOf(candidates);
+        this.times = times;
+    }
+
+    /** Notes that a place, which need not be a candidate, has parts of some traces. */
+    public void add(P place, TraceIds traces) {
+        if (!traces.isEmpty()) {
+            parts.merge(place, traces, (a, b) -> a.union(b));
+            unfollowed.merge(place, traces, (a, b) -> a.union(b));
+        }
+    }
+
+    /** The traces to look for next, by place. No place is asked for a trace twice. */
+    public Map<P, TraceIds> next() {
+        Map<P, TraceIds> lookups = new LinkedHashMap<>();
+        for (P place : candidates) {
+            TraceIds before = asked.getOrDefault(place, TraceIds.NONE);
+            TraceIds known = parts.getOrDefault(place, TraceIds.NONE);
+            TraceIds wanted =
+                    unfollowedNear(times.apply(place))
+                            .filter(id -> !before.contains(id) && !known.contains(id));
+            if (!wanted.isEmpty()) {
+                lookups.put(place, wanted);
+                asked.merge(place, wanted, (a, b) -> a.union(b));
+            }
+        }
+        unfollowed.clear();
+        return lookups;
+    }
+
+    private TraceIds unfollowedNear(Bounds range) {
+        return TraceIds.union(
+                unfollowed.entrySet().stream()
+                        .filter(part -> Place.areNear(range, times.apply(part.getKey())))
+                        .map(Map.Entry::getValue)
+                        .toList());
+    }
+
+    /** All parts that were added, by place. */
+    public Map<P, TraceIds> parts() {
+        return Collections.unmodifiableMap(parts);
+    }
+}
