@@ -6,8 +6,10 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
+
 import org.apache.kafka.common.Uuid;
 
 import java.time.Duration;
@@ -80,7 +82,7 @@ final class BlockBuilderMetrics {
 
     /** Notes how many records are in no block. Those of a former topic count as dropped. */
     synchronized void backlog(Uuid topic, long records) {
-        dropped("topic_recreated").increment(topic.equals(backlogTopic) ? 0 : backlog);
+        dropped("topic_recreated").increment(SpanLogTopic.differ(topic, backlogTopic) ? backlog : 0);
         backlogTopic = topic;
         backlog = records;
     }

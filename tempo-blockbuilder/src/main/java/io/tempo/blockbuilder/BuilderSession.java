@@ -238,6 +238,9 @@ final class BuilderSession implements AutoCloseable {
      * @return whether it had, and the partition is still ours
      */
     private boolean section(OwnedPartition p) throws IOException, InterruptedException {
+        if (partitions.skipCommitted(p)) {
+            return false;
+        }
         completeCommit(p);
         partitions.releaseAllBut(p);
         reader.read(p.log(), p.position());
@@ -374,7 +377,8 @@ final class BuilderSession implements AutoCloseable {
     /**
      * Writes the blocks of a section, and commits.
      *
-     * @return false if its records may be of two topics: one was made anew meanwhile
+     * @return false if its records may be of two topics: one was made anew meanwhile; or if it is
+     *     committed already
      */
     private boolean finish(
             Section section,
@@ -384,7 +388,8 @@ final class BuilderSession implements AutoCloseable {
             OwnedPartition p,
             SectionCutter next)
             throws IOException, InterruptedException {
-        if (!reader.isSameTopic()) {
+        CommitWatch overtaken = new CommitWatch(clock, () -> partitions.isOvertaken(p));
+        if (!reader.isSameTopic() || partitions.skipCommitted(p)) {
             return false;
         }
         List<TenantSpans> tenants = spans.take();
@@ -392,7 +397,12 @@ final class BuilderSession implements AutoCloseable {
         List<TenantId> ids = new ArrayList<>(tenants.size());
         tenants.removeIf(t -> t.spanCount() == 0);
         tenants.forEach(t -> ids.add(t.tenant()));
-        Set<TenantId> written = writer.write(section, end.offset(), tenants);
+        Set<TenantId> written = writer.write(section, end.offset(), tenants, overtaken);
+        if (overtaken.hasFired()) {
+            writer.takeBackCompacted(section, written);
+            writer.deleteFlags(section, ids);
+            return false;
+        }
         SectionCommit note =
                 new SectionCommit(admin.topic(), section, Optional.of(List.copyOf(ids)));
         commit(p, note, end, written);

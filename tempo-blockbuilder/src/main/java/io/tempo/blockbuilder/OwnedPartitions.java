@@ -8,6 +8,7 @@ import io.tempo.core.ingest.kafka.SectionCommit;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogListener;
 import io.tempo.core.ingest.kafka.SpanLogReader;
+import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.storage.ObjectStore;
 
 import org.apache.kafka.clients.consumer.CommitFailedException;
@@ -76,7 +77,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         this.lag = lag;
         this.claims =
                 settings.partitions()
-                        .map(_ -> new PartitionClaims(settings, objects, clock.instant()));
+                        .map(_ -> new PartitionClaims(settings, objects, admin, clock.instant()));
     }
 
     /** Begins to read: as a member of the group, or the partitions that are configured. */
@@ -258,7 +259,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         boolean usable =
                 committed != null
                         && SectionCommit.parse(number, committed)
-                                .map(note -> note.topic().equals(admin.topic()))
+                                .map(note -> !SpanLogTopic.differ(note.topic(), admin.topic()))
                                 .orElse(true);
         if (checkpoint.offset() <= (usable ? committed.offset() : 0)) {
             return committed;
@@ -293,13 +294,35 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         }
     }
 
+    /** Whether the group's commit is beyond the next section's start, as after a long pause. */
+    boolean isOvertaken(OwnedPartition partition) {
+        OffsetAndMetadata committed = reader.committed(partition.log());
+        return committed != null
+                && committed.offset() > partition.nextOffset()
+                && !partition.isIgnored(committed);
+    }
+
+    /** Continues at the group's commit if that is ahead; returns whether it was. */
+    boolean skipCommitted(OwnedPartition partition) throws IOException, InterruptedException {
+        if (!isOvertaken(partition)) {
+            return false;
+        }
+        LOG.info(
+                "partition {} is already in blocks beyond offset {}",
+                partition.number(),
+                partition.nextOffset());
+        reader.release(partition.log());
+        begin(partition);
+        return true;
+    }
+
     /** Finds where the next section begins, if Kafka tells. */
     private void begin(OwnedPartition partition) throws IOException, InterruptedException {
         int number = partition.number();
         OffsetAndMetadata committed = committed(partition);
         Optional<SectionCommit> note =
                 committed == null ? Optional.empty() : SectionCommit.parse(number, committed);
-        boolean ofAnother = note.isPresent() && !note.get().topic().equals(admin.topic());
+        boolean ofAnother = note.isPresent() && SpanLogTopic.differ(note.get().topic(), admin.topic());
         boolean fromCommit = committed != null && !ofAnother;
         Optional<OffsetAndMetadata> found =
                 fromCommit
@@ -474,7 +497,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
     private void countLoss(OwnedPartition partition, long from, long first) {
         String topicId = admin.topic().toString();
         PartitionCheckpoint stored = partition.checkpoint();
-        boolean recreated = stored != null && !stored.topicId().equals(topicId);
+        boolean recreated = stored != null && stored.isOfAnotherTopic(admin.topic());
         long withoutSpans = stored == null || recreated ? 0 : stored.idleEnd();
         long lostFrom = Math.max(from, Math.max(withoutSpans, partition.idleEnd()));
         if (recreated) {

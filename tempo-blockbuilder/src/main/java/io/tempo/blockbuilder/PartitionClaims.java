@@ -6,10 +6,14 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.collect.Comparators;
 
+import io.tempo.core.ingest.kafka.SectionCommit;
+import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.json.Json;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectStore;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,8 +21,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -31,7 +37,8 @@ import java.util.TreeMap;
  * {"renewed": <unix milliseconds>, "partitions": […]}}}. An entry that an observer has seen
  * unchanged for five intervals is removed, so no clocks are compared. Writes are unconditional: a
  * lost renewal at worst gives a partition two block-builders for a while, which write the same
- * blocks. Not thread-safe.
+ * blocks. Tempo's block-builders write no claim, so a partition whose last commit is not one of
+ * ours is adopted only once that commit stands still. Not thread-safe.
  */
 final class PartitionClaims {
 
@@ -41,9 +48,17 @@ final class PartitionClaims {
     private static final Duration LONGEST_INTERVAL = Duration.ofMinutes(1);
     private static final int SILENT_INTERVALS = 5;
 
+    /** Three of the cycles that Tempo has by default. */
+    private static final Duration FOREIGN_SILENCE = Duration.ofMinutes(15);
+
     private record Claim(JsonNode entry, Instant seenSince) {}
 
+    private record ForeignCommit(long offset, Instant seenSince) {}
+
     private final ObjectStore objects;
+    private final SpanLogAdmin admin;
+    private final String group;
+    private final Map<Integer, ForeignCommit> foreign = new HashMap<>();
     private final String key;
     private final String instance;
     private final List<Integer> configured;
@@ -54,7 +69,10 @@ final class PartitionClaims {
     private Instant renewed = Instant.EPOCH;
     private List<Integer> adopted = List.of();
 
-    PartitionClaims(BlockBuilderSettings settings, ObjectStore objects, Instant now) {
+    PartitionClaims(
+            BlockBuilderSettings settings, ObjectStore objects, SpanLogAdmin admin, Instant now) {
+        this.admin = admin;
+        this.group = settings.group();
         this.objects = objects;
         this.key = "span-log." + settings.kafka().topic() + ".block-builders.json";
         this.instance = settings.instanceId();
@@ -72,14 +90,17 @@ final class PartitionClaims {
      *
      * @param count of the topic's partitions
      */
-    List<Integer> partitions(int count, Instant now) {
+    List<Integer> partitions(int count, Instant now) throws InterruptedException {
         if (Duration.between(renewed, now).abs().compareTo(interval) >= 0) {
             renewed = now;
             try {
                 renew(now);
                 // Instances that start together need time to appear.
-                adopt(isLongAgo(started, now) ? shareOfUnclaimed(count) : List.of());
-            } catch (IOException e) {
+                adopt(
+                        isLongAgo(started, now)
+                                ? unattended(shareOfUnclaimed(count), now)
+                                : List.of());
+            } catch (IOException | KafkaException e) {
                 LOG.warn("cannot update {}, will retry: {}", key, e.getMessage());
             }
         }
@@ -132,6 +153,25 @@ final class PartitionClaims {
             }
         }
         return share;
+    }
+
+    private List<Integer> unattended(List<Integer> unclaimed, Instant now)
+            throws InterruptedException {
+        Map<Integer, OffsetAndMetadata> commits =
+                unclaimed.isEmpty() ? Map.of() : admin.committed(group);
+        return unclaimed.stream().filter(p -> !hasForeignBuilder(p, commits.get(p), now)).toList();
+    }
+
+    private boolean hasForeignBuilder(int partition, OffsetAndMetadata commit, Instant now) {
+        if (commit == null || SectionCommit.parse(partition, commit).isPresent()) {
+            return false;
+        }
+        ForeignCommit last =
+                foreign.merge(
+                        partition,
+                        new ForeignCommit(commit.offset(), now),
+                        (known, found) -> known.offset == found.offset ? known : found);
+        return now.isBefore(last.seenSince.plus(FOREIGN_SILENCE));
     }
 
     private void adopt(List<Integer> share) {

@@ -12,6 +12,7 @@ import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.DeletedBlocks;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,7 +65,8 @@ final class SectionWriter {
      * @param end offset of the first record after the section
      * @return those that were written now
      */
-    Set<TenantId> write(Section section, long end, List<TenantSpans> tenants) throws IOException {
+    Set<TenantId> write(Section section, long end, List<TenantSpans> tenants, CommitWatch overtaken)
+            throws IOException {
         Set<TenantId> written = ConcurrentHashMap.newKeySet();
         List<TenantSpans> small = new ArrayList<>();
         Deque<TenantSpans> large = new ArrayDeque<>();
@@ -78,7 +80,7 @@ final class SectionWriter {
         tenants.clear();
         Concurrently.Work<TenantSpans> work =
                 spans -> {
-                    if (write(section, end, spans)) {
+                    if (!overtaken.hasFired() && write(section, end, spans, overtaken)) {
                         written.add(spans.tenant());
                     }
                 };
@@ -90,7 +92,8 @@ final class SectionWriter {
         return written;
     }
 
-    private boolean write(Section section, long end, TenantSpans spans) throws IOException {
+    private boolean write(Section section, long end, TenantSpans spans, CommitWatch overtaken)
+            throws IOException {
         TenantId tenant = spans.tenant();
         UUID id = section.blockId(tenant);
         if (isThere(section, end, tenant, id)) {
@@ -105,7 +108,7 @@ final class SectionWriter {
             block.add(new SortedTraces(columns, layout));
             meta = block.finish();
             // Whoever was slow may find that others were here, and that even compaction was.
-            if (store.has(tenant, id, BlockStore.COMPACTED_META)) {
+            if (store.has(tenant, id, BlockStore.COMPACTED_META) || overtaken.hasFired()) {
                 return false;
             }
             block.publish();
@@ -186,6 +189,9 @@ final class SectionWriter {
             UUID id = section.blockId(tenant);
             if (store.has(tenant, id, BlockStore.COMPACTED_META)) {
                 store.objects().delete(BlockStore.key(tenant, id, BlockStore.META));
+            } else if (new DeletedBlocks(store.objects())
+                    .contains(tenant, id, Instant.ofEpochMilli(section.firstMillis()))) {
+                store.delete(tenant, id);
             }
         }
     }

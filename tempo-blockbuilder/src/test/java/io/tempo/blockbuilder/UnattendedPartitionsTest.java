@@ -11,13 +11,18 @@ import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 
 /** Records that no block-builder was there for reach blocks, or are counted as lost. */
 class UnattendedPartitionsTest {
@@ -129,5 +134,29 @@ class UnattendedPartitionsTest {
         assertThat(dropped("topic_recreated")).isEqualTo(4);
         assertThat(metrics.counter("tempo_block_builder_recreated_partitions_total").count())
                 .isOne();
+    }
+
+    @Test
+    void aPartitionThatTempoCommitsIsAdoptedOnlyWhenItsCommitsStandStill() throws Exception {
+        try (var tempo =
+                kafka.consumer(
+                        Map.of(
+                                "bootstrap.servers",
+                                kafka.address(),
+                                "group.id",
+                                "spans",
+                                "key.deserializer",
+                                ByteArrayDeserializer.class,
+                                "value.deserializer",
+                                ByteArrayDeserializer.class))) {
+            tempo.commitSync(Map.of(new TopicPartition("spans", 3), new OffsetAndMetadata(1)));
+        }
+        Builder builder = start(0, 1);
+        run(builder);
+        assertThat(builder.partitions()).containsExactly(0, 1, 2);
+
+        kafka.advance(Duration.ofMinutes(15));
+        run(builder);
+        assertThat(builder.partitions()).containsExactly(0, 1, 2, 3);
     }
 }

@@ -352,15 +352,23 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         UUID id = block.blockId();
         long start = System.nanoTime();
         try {
-            backend.store()
-                    .copyFrom(
-                            blocks.folder(tenant.id(), id),
-                            tenant.id(),
-                            id,
-                            () -> sharing.commit(tenant.id(), block.meta()));
-            backend.list().add(tenant.id(), block.meta());
+            EarlierUpload earlier =
+                    block.retry.failures() > 0 || recovery.isInherited(id)
+                            ? EarlierUpload.find(backend, tenant.id(), block.meta())
+                            : EarlierUpload.NONE;
+            BlockStore.BeforePublishing commit = () -> sharing.commit(tenant.id(), block.meta());
+            if (earlier == EarlierUpload.NONE) {
+                backend.store().copyFrom(blocks.folder(tenant.id(), id), tenant.id(), id, commit);
+                backend.list().add(tenant.id(), block.meta());
+            } else {
+                commit.run();
+            }
             Instant now = context.clock().instant();
             sharing.published(tenant.id(), id, now);
+            if (earlier == EarlierUpload.SUPERSEDES) {
+                discardSuperseded(tenant, block, now);
+                return;
+            }
             blocks.markFlushed(tenant.id(), id, now);
             tenant.blocks().copied(block, now);
             metrics.blocksFlushed.increment();
@@ -382,6 +390,18 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                     e.getMessage(),
                     unexpected(e));
         }
+    }
+
+    private void discardSuperseded(LiveTenant tenant, LocalBlock block, Instant now) throws IOException {
+        blocks.markLetGo(tenant.id(), block.blockId());
+        tenant.blocks().copied(block, now);
+        tenant.blocks().letGo(block, now);
+        LOG.warn(
+                "Discarding local block {} of tenant {} ({} traces): it was stored before, and that"
+                        + " version counts. This is expected after a snapshot was restored",
+                block.blockId(),
+                tenant.id(),
+                block.meta().totalObjects());
     }
 
     /** Failures of disks and networks need no stack trace. */

@@ -43,6 +43,9 @@ final class Recovery {
     /** Whether the last attempt met a file that could not be read. */
     private volatile boolean failed;
 
+    /** The blocks and segments of the earlier process. Unchanged after {@link #begin}. */
+    private final Set<UUID> inherited = new HashSet<>();
+
     private int replayedFiles;
     private long replayedSpans;
 
@@ -62,9 +65,11 @@ final class Recovery {
     /** Brings back the blocks, and as many segments as there is memory for. */
     synchronized void begin() throws IOException {
         Set<UUID> finished = restoreBlocks();
+        inherited.addAll(finished);
         for (Replay.LogFile log : replay.files()) {
             if (!finished.contains(log.blockId())) {
                 waitingLogs.add(log);
+                inherited.add(log.blockId());
                 waitingByTenant.merge(log.tenant(), 1, Integer::sum);
                 finishedLogs.awaitReplay(log.blockId());
             }
@@ -136,6 +141,11 @@ final class Recovery {
             }
         }
         return false;
+    }
+
+    /** Whether a block comes from an earlier process, which may have stored it already. */
+    boolean isInherited(UUID block) {
+        return inherited.contains(block);
     }
 
     /** Whether no log waits any more. */

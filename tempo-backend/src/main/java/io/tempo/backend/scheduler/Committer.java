@@ -10,6 +10,9 @@ import io.tempo.backend.scheduler.state.SchedulerState;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.storage.blocks.BlockStore;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -24,6 +27,8 @@ import java.util.UUID;
  * can be repeated after a failure or a crash. Commits share no blocks, so they run side by side.
  */
 final class Committer {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
 
     private final Ledger ledger;
     private final SchedulerContext context;
@@ -43,7 +48,7 @@ final class Committer {
     /**
      * Finishes a commit.
      *
-     * @return false if another thread does, or just did
+     * @return false if another thread does, or just did, or if the commit was given up
      * @throws IOException if a step failed; those before it are done
      */
     boolean finish(Commit commit) throws IOException {
@@ -53,12 +58,27 @@ final class Committer {
             return false;
         }
         try {
+            if (isOutputMissing(commit)) {
+                ledger.change(state -> state.without(commit));
+                LOG.warn(
+                        "giving up job {}: its new block {} is missing",
+                        job,
+                        commit.job().output());
+                return false;
+            }
             replaceInputs(commit);
             return true;
         } catch (IOException | RuntimeException | Error e) {
             release(job);
             throw e;
         }
+    }
+
+    /** A restored copy of the store can have the commit without the block. */
+    private boolean isOutputMissing(Commit commit) throws IOException {
+        RunningJob job = commit.job();
+        return commit.block() != null
+                && !context.store().has(job.tenant(), job.output(), BlockStore.DATA);
     }
 
     private synchronized boolean take(UUID job) {
@@ -84,7 +104,8 @@ final class Committer {
                 added = List.of(commit.block());
             }
         }
-        marker.replace(job.tenant(), job.inputs(), added);
+        Optional<UUID> successor = Optional.ofNullable(commit.block()).map(BlockMeta::blockId);
+        marker.replace(job.tenant(), job.inputs(), successor, added);
         // Until that is stored the next lease holder would repeat these steps, so the new block
         // must stay busy.
         ledger.changeLater(state -> state.without(commit));

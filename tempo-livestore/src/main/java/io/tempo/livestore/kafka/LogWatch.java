@@ -5,6 +5,7 @@ import io.tempo.core.ingest.kafka.ConsumerGroups;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.SectionCommit;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
+import io.tempo.core.ingest.kafka.SpanLogTopic;
 
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -182,7 +183,7 @@ final class LogWatch {
         }
         boolean ofAnother =
                 SectionCommit.parse(partition, committed)
-                        .filter(commit -> !commit.topic().equals(admin.topic()))
+                        .filter(commit -> SpanLogTopic.differ(commit.topic(), admin.topic()))
                         .isPresent();
         return ofAnother ? null : committed;
     }

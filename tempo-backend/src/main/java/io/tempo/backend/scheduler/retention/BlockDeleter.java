@@ -2,11 +2,13 @@ package io.tempo.backend.scheduler.retention;
 
 import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.DeletedBlocks;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
@@ -14,20 +16,27 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /** Deletes the files of compacted blocks. Thread-safe. */
 public final class BlockDeleter {
 
+    private static final long FULL_DISK_BYTES = 16 << 20;
+
     private final Ledger ledger;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
+    private final Successors successors;
 
     public BlockDeleter(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;
+        this.successors = new Successors(ledger, context);
     }
 
     /**
@@ -51,33 +60,75 @@ public final class BlockDeleter {
         return block.compactedTime().isBefore(oldest);
     }
 
-    /** Deletes blocks in parallel, as {@link #delete(TenantId, UUID)}. */
+    /** Deletes blocks in parallel, as {@link #delete(TenantId, BlockMeta)}. */
     public void delete(TenantId tenant, List<CompactedBlock> blocks) throws IOException {
-        Concurrently.forEach(
-                blocks,
-                context.settings().retentionConcurrency(),
-                block -> delete(tenant, block.meta().blockId()));
+        List<BlockMeta> metas = blocks.stream().map(CompactedBlock::meta).toList();
+        record(tenant, metas);
+        // Inputs before their successors, which then have no markers to remove.
+        Map<Integer, List<BlockMeta>> byLevel =
+                new TreeMap<>(
+                        metas.stream().collect(Collectors.groupingBy(BlockMeta::compactionLevel)));
+        for (List<BlockMeta> level : byLevel.values()) {
+            Concurrently.forEach(
+                    level,
+                    context.settings().retentionConcurrency(),
+                    block -> deleteFiles(tenant, block));
+        }
     }
 
     /**
-     * Deletes a compacted block, unless it is in a job or the store has it as live. The meta is
-     * deleted last, so a block whose deletion fails stays listed and is tried again.
+     * Deletes a compacted block, unless it is in a job, the store has it as live, or its successor
+     * is missing. The meta is deleted last, so a block whose deletion fails stays listed and is
+     * tried again.
      *
      * @return bytes deleted
      */
-    public long delete(TenantId tenant, UUID block) throws IOException {
+    long delete(TenantId tenant, BlockMeta block) throws IOException {
+        record(tenant, List.of(block));
+        return deleteFiles(tenant, block);
+    }
+
+    /** Only blocks of received spans can be written a second time under their id. */
+    private void record(TenantId tenant, List<BlockMeta> blocks) throws IOException {
+        List<UUID> received =
+                blocks.stream()
+                        .filter(block -> block.compactionLevel() == 0)
+                        .map(BlockMeta::blockId)
+                        .toList();
+        if (received.isEmpty()) {
+            return;
+        }
+        ledger.check();
+        try {
+            new DeletedBlocks(context.store().objects())
+                    .add(tenant, received, context.time().now());
+        } catch (IOException e) {
+            // A full disk has no room for the record until blocks are deleted.
+            if (context.disk().room().usable() > FULL_DISK_BYTES) {
+                throw e;
+            }
+        }
+    }
+
+    private long deleteFiles(TenantId tenant, BlockMeta compacted) throws IOException {
+        UUID block = compacted.blockId();
         BlockStore store = context.store();
         List<ObjectInfo> objects = store.objects().list(BlockStore.key(tenant, block, ""));
         String live = BlockStore.key(tenant, block, BlockStore.META);
         String meta = BlockStore.key(tenant, block, BlockStore.COMPACTED_META);
         if (ledger.state().busy().contains(block)
-                || objects.stream().anyMatch(object -> object.key().equals(live))) {
+                || objects.stream().anyMatch(object -> object.key().equals(live))
+                || !successors.allowDeleting(tenant, block)) {
             return 0;
         }
         ledger.check();
+        successors.unlinkPredecessors(tenant, compacted);
+        successors.unlink(tenant, block);
         expired.removeMarker(tenant, block);
         for (ObjectInfo object : objects) {
-            if (!object.key().equals(meta) && !object.key().endsWith(ExpiredBlocks.MARKER)) {
+            if (!object.key().equals(meta)
+                    && !object.key().endsWith(ExpiredBlocks.MARKER)
+                    && !object.key().endsWith(Successors.MARKER)) {
                 store.objects().delete(object.key());
             }
         }

@@ -12,33 +12,46 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Marks blocks as compacted for good, in the store and in this process's block list. */
+/** Marks blocks as compacted, in the store and in this process's block list. */
 public final class BlockMarker {
 
     private final Ledger ledger;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
+    private final Successors successors;
 
     public BlockMarker(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;
+        this.successors = new Successors(ledger, context);
     }
 
     /**
      * Marks blocks as compacted; may be repeated.
      *
+     * @param successor the block that has their spans; empty if all were dropped
      * @param added published blocks that replace them
      * @throws IOException if one could not be marked; those before it are
      */
-    public void replace(TenantId tenant, Collection<UUID> blocks, List<BlockMeta> added)
+    public void replace(
+            TenantId tenant,
+            Collection<UUID> blocks,
+            Optional<UUID> successor,
+            List<BlockMeta> added)
             throws IOException {
         for (UUID block : blocks) {
             ledger.check();
+            if (successor.isPresent()) {
+                successors.link(tenant, block, successor.get());
+            } else {
+                successors.unlink(tenant, block);
+            }
             expired.removeMarker(tenant, block);
             try {
                 context.store().markCompacted(tenant, block);

@@ -112,7 +112,7 @@ public final class DiskSpace {
             if (expired.expire(tenant, block, new ExpiredBlocks.Expiry("the disk is full", null))) {
                 context.metrics().markedForDeletion.increment();
             }
-            long deleted = deleter.delete(tenant, block.blockId());
+            long deleted = deleter.delete(tenant, block);
             if (deleted > 0) {
                 LOG.info(
                         "the disk has only {} bytes free: deleted block {} of tenant {}, which"

@@ -33,7 +33,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * marked as compacted and has an object {@value #MARKER}: {@code {"reason": …, "hold": …}}.
  *
  * <p>Only blocks with a marker are restored. A block loses its marker before another one replaces
- * it, so merged and redacted blocks never come back. Thread-safe.
+ * it, so retention never brings merged or redacted blocks back. Thread-safe.
  */
 public final class ExpiredBlocks {
 

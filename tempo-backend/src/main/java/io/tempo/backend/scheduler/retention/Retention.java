@@ -11,6 +11,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.DeletedBlocks;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
 import org.slf4j.Logger;
@@ -25,8 +26,10 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Applies retention by age and size. Blocks that no policy keeps expire: queries stop reading them.
@@ -39,6 +42,7 @@ public final class Retention {
     private final Ledger ledger;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
+    private final Successors successors;
     private final RetentionHolds holds;
     private final OpenRedactions redactions;
     private final BlockMarker marker;
@@ -60,6 +64,7 @@ public final class Retention {
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;
+        this.successors = new Successors(ledger, context);
         this.holds = holds;
         this.redactions = redactions;
         this.marker = new BlockMarker(ledger, context, expired);
@@ -112,6 +117,7 @@ public final class Retention {
             deletionIsDue = false;
             deletedAt = context.time().nanos();
             context.metrics().retained(deletedAt - began);
+            new DeletedBlocks(context.store().objects()).prune(now);
         }
     }
 
@@ -146,6 +152,7 @@ public final class Retention {
 
     private void apply(RetentionPlan.Tenant tenant, RetentionPlan plan, boolean deletes)
             throws IOException {
+        successors.restoreStranded(tenant.id());
         restore(tenant, plan);
         markReplaced(tenant.id());
         expire(tenant, plan);
@@ -184,13 +191,17 @@ public final class Retention {
      */
     private void markReplaced(TenantId tenant) throws IOException {
         Set<UUID> busy = ledger.state().busy();
-        List<UUID> replaced =
-                context.blocks().blocks(tenant).unmarked().stream()
-                        .map(BlockMeta::blockId)
-                        .filter(block -> !busy.contains(block))
-                        .toList();
-        if (!replaced.isEmpty()) {
-            marker.replace(tenant, replaced, List.of());
+        TenantBlocks blocks = context.blocks().blocks(tenant);
+        for (BlockMeta block : blocks.unmarked()) {
+            UUID id = block.blockId();
+            if (!busy.contains(id)) {
+                Optional<UUID> successor =
+                        Stream.concat(blocks.live().stream(), blocks.unmarked().stream())
+                                .filter(other -> other.replaces().contains(id))
+                                .map(BlockMeta::blockId)
+                                .findFirst();
+                marker.replace(tenant, List.of(id), successor, List.of());
+            }
         }
     }
 

@@ -9,6 +9,8 @@ import io.tempo.core.json.Json;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectStore;
 
+import org.apache.kafka.common.Uuid;
+
 import java.io.IOException;
 import java.util.Optional;
 
@@ -69,5 +71,12 @@ public record PartitionCheckpoint(String topicId, long offset, long idleEnd) {
                         .put("offset", offset)
                         .put("idleEnd", idleEnd);
         objects.put(key(topic, partition), Json.MAPPER.writeValueAsBytes(json));
+    }
+
+    /** As {@link SpanLogTopic#differ}. */
+    public boolean isOfAnotherTopic(Uuid topic) {
+        return SpanLogTopic.isKnown(topic)
+                && !topicId.equals(Uuid.ZERO_UUID.toString())
+                && !topicId.equals(topic.toString());
     }
 }

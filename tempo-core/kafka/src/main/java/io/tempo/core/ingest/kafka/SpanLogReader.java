@@ -26,7 +26,6 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
@@ -153,7 +152,9 @@ public final class SpanLogReader implements AutoCloseable {
     /** In a recreated topic, the same offsets belong to other records. */
     private void beginAnewInAnotherTopic() {
         Uuid now = admin.topic();
-        if (!Objects.equals(now, topicId)) {
+        if (!SpanLogTopic.isKnown(topicId)) {
+            topicId = now;
+        } else if (SpanLogTopic.differ(now, topicId)) {
             LOG.warn("topic {} was recreated: its id changed from {} to {}", topic, topicId, now);
             topicId = now;
             assignment.beginAnew(consumer.assignment());
@@ -162,7 +163,7 @@ public final class SpanLogReader implements AutoCloseable {
 
     /** Checks whether the topic has been recreated. */
     public boolean isSameTopic() throws InterruptedException {
-        return admin.askTopic().id().equals(topicId);
+        return !SpanLogTopic.differ(admin.askTopic().id(), topicId);
     }
 
     // ---- reading ----

@@ -66,6 +66,18 @@ public record SpanLogTopic(Uuid id, int partitions) {
         return find(admin, kafka);
     }
 
+    /**
+     * Whether two ids prove that a topic was recreated. Zero and null mean unknown: brokers can
+     * begin to report the id of an existing topic after an upgrade.
+     */
+    public static boolean differ(Uuid a, Uuid b) {
+        return isKnown(a) && isKnown(b) && !a.equals(b);
+    }
+
+    static boolean isKnown(Uuid id) {
+        return id != null && !id.equals(Uuid.ZERO_UUID);
+    }
+
     /** Asks the brokers for the topic; see {@link #ensure(Admin, IngestConfig.Kafka)}. */
     public static SpanLogTopic find(Admin admin, IngestConfig.Kafka kafka)
             throws ExecutionException, TimeoutException, InterruptedException {

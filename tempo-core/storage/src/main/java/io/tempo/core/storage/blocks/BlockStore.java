@@ -471,12 +471,12 @@ public final class BlockStore implements AutoCloseable {
     }
 
     /**
-     * Writes an empty tenant index into {@code @index/} and {@code @peers/}, where they exist. Tempo
+     * Writes an empty tenant index into our own folders, such as {@code @index/}, where they exist. Tempo
      * takes every top folder for a tenant, and one without a recent index for a broken one.
      */
     public void writeIndexesOfOwnFolders(Instant now) throws IOException {
         for (String folder : objects.listFolders("")) {
-            if (folder.equals("@index") || folder.equals("@peers")) {
+            if (List.of("@index", "@peers", DeletedBlocks.FOLDER).contains(folder)) {
                 objects.put(
                         folder + '/' + TENANT_INDEX_JSON,
                         TenantIndexCodec.writeJson(new TenantIndex(now, TenantBlocks.NONE)));
