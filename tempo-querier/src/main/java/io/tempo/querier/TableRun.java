@@ -167,7 +167,7 @@ final class TableRun {
         gate.beforeRead((long) TraceId.BYTES * block.rows(rowGroup));
         TraceIds ids = block.traceIds(rowGroup);
         gate.afterRead();
-        int[] rows = subset.sample().rows(ids, block.meta().totalObjects());
+        int[] rows = subset.sample().rows(ids);
         return select(
                 block.table(rowGroup, gate),
                 Arrays.stream(rows).filter(row -> row >= from && row < to));

@@ -89,7 +89,7 @@ final class DiagnosisApi {
     }
 
     private FrontendTraces source(Caller caller) {
-        return new FrontendTraces(api.frontend(), api.config(), caller);
+        return new FrontendTraces(api.frontend(), api.config(), caller, api.clock().instant());
     }
 
     /** Query and time range are read and limited as those of a search. */

@@ -3,22 +3,29 @@ package io.tempo.querier.api;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.traceql.metrics.MetricsRequest;
+import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.TraceSource;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.Explanation;
+import io.tempo.querier.frontend.MetricsAnswer;
+import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.QueryContext;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.SampleAnswer;
 import io.tempo.querier.frontend.SampleExtent;
 import io.tempo.querier.frontend.TraceQuery;
 import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
 
 import java.time.Duration;
+import java.time.Instant;
 
 /** The frontend's searches and trace lookups for one request of the {@link DiagnosisApi}. */
-record FrontendTraces(QueryFrontend frontend, QueryFrontendConfig config, Caller caller)
+record FrontendTraces(
+        QueryFrontend frontend, QueryFrontendConfig config, Caller caller, Instant now)
         implements TraceSource {
 
     /** A request holds the answers of all its searches until it ends. */
@@ -29,6 +36,22 @@ record FrontendTraces(QueryFrontend frontend, QueryFrontendConfig config, Caller
     @Override
     public SampleAnswer sample(Search search, SampleExtent extent) throws InterruptedException {
         return frontend.sample(context(search), task(search), extent);
+    }
+
+    @Override
+    public MetricsAnswer metrics(String query, TimeAxis axis, int maxSeries)
+            throws InterruptedException {
+        MetricsRequest request =
+                new MetricsRequest(
+                        axis,
+                        axis.intervals() == 1,
+                        0,
+                        frontend.maxAnswerBytes() / SEARCHES_PER_REQUEST);
+        return frontend.metrics(
+                context(QueryContext.Operation.METRICS, query, config.apiTimeout()),
+                new SeriesTask(query, request),
+                maxSeries,
+                PartialAnswers.unwanted());
     }
 
     @Override

@@ -34,7 +34,10 @@ final class CallChange {
     }
 
     private static boolean isComparable(CallNode node) {
-        return !node.isRoot() && node.parent().isOnBothSides(RankTest.MIN_VALUES);
+        // A proxy has a call for each backend, above the routes.
+        boolean isRoute =
+                node.namesRequest() || node.children().stream().anyMatch(CallNode::namesRequest);
+        return !node.isRoot() && !isRoute && node.parent().isOnBothSides(RankTest.MIN_VALUES);
     }
 
     /** For nodes whose parents have one operation, too. */

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
 /** An operation on one path from a root, with its visits on both sides. Not thread-safe. */
 final class CallNode {
@@ -58,6 +59,15 @@ final class CallNode {
 
     boolean isRoot() {
         return parent == null;
+    }
+
+    /**
+     * Whether this is the route below a root that has none, so that its share is the mix of
+     * requests.
+     */
+    boolean namesRequest() {
+        return Stream.concat(allCurrent.stream(), allBaseline.stream())
+                .allMatch(visit -> visit.calls().getNamesRequest());
     }
 
     CallNode parent() {

@@ -33,6 +33,10 @@ public record ChangeReport(
      * @param nodes ids in the tree
      * @param query TraceQL for its spans
      * @param example null if the side has no such span; likewise {@code baselineExample}
+     * @param shared of the first findings, what the slow or failed calls have in common, against
+     *     the operation's other calls
+     * @param usual whether the operation was as slow or failed as often before, so that the query
+     *     only selects such requests
      */
     public record Finding(
             String service,
@@ -47,7 +51,9 @@ public record ChangeReport(
             List<Integer> nodes,
             String query,
             Example example,
-            Example baselineExample) {}
+            Example baselineExample,
+            List<ErrorImpact.Field> shared,
+            boolean usual) {}
 
     public record Example(String traceID, String spanID) {}
 

@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
@@ -35,6 +36,9 @@ public final class Changes {
     /** With fewer traces on a side, even large differences may be chance. */
     private static final int FEW_TRACES = 10;
 
+    /** So many findings get queries of their own. */
+    private static final int EXAMINED = 3;
+
     private Changes() {}
 
     /**
@@ -46,19 +50,24 @@ public final class Changes {
             TraceSource source, Selection current, Selection baseline, boolean withAttributes)
             throws InterruptedException {
         Sides sides = new Sides(source, current, baseline);
-        Sides.Samples uniform = sides.draw(DetailsHint.CALLS, SAMPLE_SIZE, 1, 1);
-        Traffic now = new Traffic(uniform.current());
-        Traffic before = new Traffic(uniform.baseline());
+        Sides.Samples uniform =
+                sides.draw(new Sample.Request(current, DetailsHint.CALLS, SAMPLE_SIZE, 1));
+        StratifiedSample ofCurrent = new StratifiedSample(uniform.current());
+        StratifiedSample ofBaseline = new StratifiedSample(uniform.baseline());
         boolean canNarrow = current.canBeNarrowed() && baseline.canBeNarrowed();
+        List<String> warnings = new ArrayList<>();
         if (canNarrow
                 && (uniform.current().size().sampled() || uniform.baseline().size().sampled())) {
-            RareRequests.add(sides, uniform, now, before);
+            warnings.addAll(new GrowingErrors(sides, ofCurrent, ofBaseline).draw());
         }
+        Fragments fragments = new Fragments(source.now());
+        Traffic now = new Traffic(ofCurrent, fragments);
+        Traffic before = new Traffic(ofBaseline, fragments);
         CallTree tree = new CallTree(now, before);
         List<Difference> differences =
                 new ArrayList<>(before.traces().isEmpty() ? List.of() : Differences.in(tree));
         if (current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
-            differences.addAll(RequestRates.in(tree, now, before));
+            differences.addAll(RequestRates.in(sides, tree, now, before));
         }
         List<List<Difference>> ranked = byOperation(differences);
         List<List<Difference>> shown = ranked.subList(0, Math.min(MAX_FINDINGS, ranked.size()));
@@ -67,7 +76,8 @@ public final class Changes {
                         tree,
                         shown.stream().map(one -> one.getFirst().nodes().getFirst()).toList());
         List<ChangeReport.Finding> findings =
-                shown.stream().map(one -> finding(one, rows)).toList();
+                findings(sides, shown, rows, !WeightedTrace.samplingNote(now.traces()).isEmpty());
+        warnings.addAll(warnings(tree, now, before));
         return new ChangeReport(
                 findings,
                 ranked.size() - shown.size(),
@@ -81,7 +91,7 @@ public final class Changes {
                 side(baseline, before),
                 rows.rows(),
                 tree.nodes().size() - rows.rows().size(),
-                warnings(tree, now, before));
+                warnings.stream().distinct().toList());
     }
 
     /** The most important operation first, and of each its most important difference. */
@@ -97,7 +107,33 @@ public final class Changes {
                         .values());
     }
 
-    private static ChangeReport.Finding finding(List<Difference> ofOperation, TreeRows rows) {
+    /** A query for slow or failed requests also selects those that are always so. */
+    private static List<ChangeReport.Finding> findings(
+            Sides sides, List<List<Difference>> ranked, TreeRows rows, boolean weighted)
+            throws InterruptedException {
+        boolean selects = !sides.current().query().equals(sides.baseline().query());
+        List<ChangeReport.Finding> findings = new ArrayList<>();
+        for (List<Difference> ofOperation : ranked) {
+            Optional<AffectedCalls> calls =
+                    AffectedCalls.of(sides.source(), ofOperation.getFirst())
+                            .filter(_ -> findings.size() < EXAMINED);
+            findings.add(
+                    calls.isEmpty()
+                            ? finding(ofOperation, rows, List.of(), false)
+                            : finding(
+                                    ofOperation,
+                                    rows,
+                                    calls.get().shared(sides.current(), weighted),
+                                    selects && calls.get().areUsual(sides.current())));
+        }
+        return findings;
+    }
+
+    private static ChangeReport.Finding finding(
+            List<Difference> ofOperation,
+            TreeRows rows,
+            List<ErrorImpact.Field> shared,
+            boolean usual) {
         Difference first = ofOperation.getFirst();
         CallNode node = first.nodes().getFirst();
         Operation operation = first.operation();
@@ -125,7 +161,9 @@ public final class Changes {
                 rows.ids(first.nodes()),
                 "{ " + Masks.operation(operation.service(), operation.name()) + " }",
                 first.example().map(Visit::example).orElse(null),
-                Visit.typical(node.visits(BASELINE)).map(Visit::example).orElse(null));
+                Visit.typical(node.visits(BASELINE)).map(Visit::example).orElse(null),
+                shared,
+                usual);
     }
 
     /** The operation that most often answers a call. */

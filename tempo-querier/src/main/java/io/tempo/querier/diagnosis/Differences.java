@@ -36,7 +36,9 @@ final class Differences {
                 grouped(tree, CallNode::operation, node -> node.isOnBothSides(1))) {
             OperationNodes pooled = nodes.pooled();
             for (TimeChange.Measure measure : TimeChange.Measure.values()) {
-                TimeChange.of(pooled, measure).ifPresent(found::add);
+                TimeChange.of(pooled, measure)
+                        .or(() -> belowOneParent(nodes, measure))
+                        .ifPresent(found::add);
             }
             TimeChange.likely(pooled).ifPresent(likely::add);
             ErrorChange.of(pooled).ifPresent(found::add);
@@ -56,7 +58,52 @@ final class Differences {
                         .toList();
         List<Difference> supported =
                 blamed.stream().map(one -> one.weighted(support(one, blamed))).toList();
-        return supported.stream().map(one -> withTimeouts(one, supported)).toList();
+        List<Difference> weighted =
+                supported.stream().map(one -> withTimeouts(one, supported)).toList();
+        return weighted.stream().map(one -> belowItsErrors(one, weighted)).toList();
+    }
+
+    /**
+     * Different queries often share a name, and those that did not change would hide the one that
+     * did.
+     */
+    private static Optional<Difference> belowOneParent(
+            OperationNodes nodes, TimeChange.Measure measure) {
+        Collection<List<CallNode>> byParent =
+                nodes.nodes().stream()
+                        .filter(node -> node.isOnBothSides(RankTest.MIN_EVENTS))
+                        .collect(groupingBy(Differences::withParent, LinkedHashMap::new, toList()))
+                        .values();
+        if (byParent.size() < 2) {
+            return Optional.empty();
+        }
+        int tests = nodes.tests() * byParent.size();
+        return byParent.stream()
+                .map(some -> new OperationNodes(some, nodes.allRequests(), tests))
+                .flatMap(some -> TimeChange.of(some, measure).stream())
+                .max(Comparator.comparingDouble(Difference::importance));
+    }
+
+    /**
+     * A new error ranks above the calls that it removes or adds, and above the time that it saves.
+     */
+    private static Difference belowItsErrors(Difference one, List<Difference> found) {
+        CallNode node = one.nodes().getFirst();
+        if (one.kind() == Kind.ERRORS || one.kind() == Kind.SLOWER || node.isRoot()) {
+            return one;
+        }
+        Predicate<CallNode> isNear =
+                failing -> failing.isBelow(node.parent()) || node.isBelow(failing);
+        double limit =
+                found.stream()
+                        .filter(
+                                other ->
+                                        other.kind() == Kind.ERRORS
+                                                && other.nodes().stream().anyMatch(isNear))
+                        .mapToDouble(errors -> errors.importance() / 2)
+                        .max()
+                        .orElse(Double.MAX_VALUE);
+        return one.importance() > limit ? one.weighted(limit / one.importance()) : one;
     }
 
     /**

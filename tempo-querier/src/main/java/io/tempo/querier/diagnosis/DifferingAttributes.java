@@ -2,8 +2,8 @@ package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.model.TraceId;
+import io.tempo.querier.frontend.SampleExtent;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 
@@ -36,22 +36,17 @@ final class DifferingAttributes {
         if (paths.fields().isEmpty()) {
             return List.of();
         }
+        Sides spans = sides.spans(paths.filter(), paths.select());
         Sides.Samples samples =
-                sides.spans(paths.filter(), paths.select())
-                        .draw(
-                                DetailsHint.CAUSE,
-                                FieldShares.SAMPLE_SIZE,
-                                FieldShares.SPANS_PER_TRACE,
-                                maxDataShare);
-        return FieldShares.compare(paths.fields(), samples.current(), samples.baseline()).stream()
-                .filter(ErrorImpact.Field::distinctive)
-                .sorted(Comparator.comparingDouble(DifferingAttributes::excess).reversed())
+                spans.draw(
+                        new Sample.Request(
+                                        spans.current(),
+                                        DetailsHint.CAUSE,
+                                        FieldShares.SAMPLE_SIZE,
+                                        FieldShares.SPANS_PER_TRACE)
+                                .from(new SampleExtent(0, maxDataShare, 0)));
+        return FieldShares.distinctive(paths.fields(), samples.current(), samples.baseline())
                 .limit(MAX_FIELDS)
                 .toList();
-    }
-
-    private static double excess(ErrorImpact.Field field) {
-        ErrorImpact.Value first = field.values().getFirst();
-        return first.share() - first.othersShare();
     }
 }

@@ -23,6 +23,9 @@ final class ErrorChange {
     /** Every failed request is worse than a slow one. */
     private static final double FAILURE = 2;
 
+    /** New errors matter even if they seem handled, since that verdict can be wrong. */
+    private static final double HANDLED = 0.2;
+
     private ErrorChange() {}
 
     /** The change of an operation's pooled nodes, if chance does not explain it. */
@@ -36,7 +39,7 @@ final class ErrorChange {
         double before = share(nodes, BASELINE, Visit::isOrigin);
         double after = share(nodes, CURRENT, Visit::isOrigin);
         double failed =
-                share(nodes, CURRENT, Visit::isCause) - share(nodes, BASELINE, Visit::isCause);
+                share(nodes, CURRENT, Visit::mayHarm) - share(nodes, BASELINE, Visit::mayHarm);
         boolean more = after > before;
         boolean harms = Math.abs(failed) >= Math.abs(after - before) / 2;
         if (!Figures.differ(before, after, MIN_FACTOR)
@@ -50,14 +53,14 @@ final class ErrorChange {
                                 .filter(
                                         visit ->
                                                 visit.isOrigin() == more
-                                                        && (!harms || visit.isCause() == more))
+                                                        && (!harms || visit.mayHarm() == more))
                                 .toList());
         boolean isNew =
                 nodes.nodes().stream().allMatch(node -> node.root().allVisits(BASELINE).isEmpty());
         double harm =
                 Math.max(
                         FAILURE * Math.sqrt(Math.max(0, failed)),
-                        Difference.HARMLESS * Math.abs(after - before));
+                        (more ? HANDLED : Difference.HARMLESS) * Math.abs(after - before));
         return Optional.of(
                 new Difference(
                         more ? Difference.Kind.ERRORS : Difference.Kind.FEWER_ERRORS,
@@ -77,8 +80,8 @@ final class ErrorChange {
 
     private static String verb(Visit error) {
         Outcome outcome = error.request().outcome();
-        if (error.isCause() && outcome == Outcome.REFUSED) {
-            return " refused";
+        if (error.isCause() && outcome != Outcome.FAILED) {
+            return " " + outcome.word();
         }
         return (error.calls().getTimedOut() ? " timed out" : " failed")
                 + (outcome == Outcome.HANDLED ? " (handled)" : "");

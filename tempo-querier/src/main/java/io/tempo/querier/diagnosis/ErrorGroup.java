@@ -4,20 +4,23 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.summingDouble;
 
 import io.tempo.core.cause.Outcome;
+import io.tempo.core.model.Conventions;
+import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceCause;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** The requests that have one error. Not thread-safe. */
 final class ErrorGroup {
@@ -60,7 +63,18 @@ final class ErrorGroup {
         }
 
         Operation root() {
-            return request.root();
+            return request.name();
+        }
+
+        /**
+         * Whether the span ran in a time range, which a wrong clock elsewhere in the trace may
+         * span.
+         */
+        boolean isIn(Selection range) {
+            long end = error.getEndTimeUnixNano();
+            return end == 0
+                    || (startMillis() / 1000 <= range.endSeconds()
+                            && Figures.unixMillis(end) / 1000 >= range.startSeconds());
         }
     }
 
@@ -103,7 +117,7 @@ final class ErrorGroup {
         TraceCause error = occurrences().iterator().next().error();
         List<String> conditions =
                 new ArrayList<>(List.of(Masks.operation(key.service(), key.operation())));
-        if (!error.getFilter().startsWith("status ")) {
+        if (!error.getFilter().matches("(?s)(status|span:outcome) .*")) {
             conditions.addFirst("status = error");
         }
         if (!error.getFilter().isEmpty()) {
@@ -115,6 +129,26 @@ final class ErrorGroup {
         return "{ " + String.join(" && ", conditions) + " }";
     }
 
+    /** The TraceQL filter for all requests like those that have the error most often. */
+    String requestFilter() {
+        return mostFrequent(one -> one.request().nameCondition()).stream()
+                .limit(MAX_ROOTS)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.joining(") || (", "{ (", ") }"));
+    }
+
+    /** Where its spans are counted. */
+    Stratum stratum() {
+        boolean refused =
+                Conventions.ofHttpStatus(key.code())
+                        .or(() -> Conventions.ofRpcStatus(key.code()))
+                        .equals(Optional.of(SpanOutcome.REFUSED));
+        return new Stratum(
+                key.service(),
+                key.operation(),
+                refused ? Stratum.Spans.REFUSED : Stratum.Spans.FAILED);
+    }
+
     /** Newest first. */
     List<Occurrence> newest() {
         return occurrences().stream()
@@ -122,7 +156,7 @@ final class ErrorGroup {
                 .toList();
     }
 
-    ErrorReport.Group describe(Selection selection, long stepSeconds) {
+    ErrorReport.Group describe(Selection selection, List<Long> counts, String trend) {
         List<Occurrence> newest = newest();
         List<ErrorReport.Message> messages =
                 mostFrequent(occurrence -> occurrence.error().getMessage()).stream()
@@ -145,7 +179,9 @@ final class ErrorGroup {
                 requests(Outcome.REFUSED),
                 requests(Outcome.HANDLED),
                 requests(Outcome.UNDECIDED),
-                counts(selection, stepSeconds),
+                requests(Outcome.CANCELLED),
+                trend,
+                counts,
                 newest.getLast().startMillis(),
                 newest.getFirst().startMillis(),
                 selection.spans(filter()).query(),
@@ -164,20 +200,20 @@ final class ErrorGroup {
         if (!key.message().isEmpty()) {
             return key.message();
         }
-        // Messages that are made from a code differ only in the address and the path.
+        // Messages that are made from a code differ only in the address and the path, and in the
+        // reason after them.
         TraceCause error = occurrences().iterator().next().error();
-        int host = error.getMessage().indexOf(" " + error.getPeer());
-        return host < 0 ? first : error.getMessage().substring(0, host + 1) + peer;
-    }
-
-    private List<Long> counts(Selection selection, long stepSeconds) {
-        long seconds = selection.endSeconds() - selection.startSeconds();
-        double[] counts = new double[(int) Math.max(1, Math.ceilDiv(seconds, stepSeconds))];
-        for (Occurrence occurrence : occurrences()) {
-            long step = (occurrence.startMillis() / 1000 - selection.startSeconds()) / stepSeconds;
-            counts[Math.clamp(step, 0, counts.length - 1)] += occurrence.weight();
-        }
-        return Arrays.stream(counts).mapToObj(Math::round).toList();
+        String message = error.getMessage();
+        int host =
+                error.getMessageField().isEmpty() && !peer.isEmpty()
+                        ? message.indexOf(" " + error.getPeer())
+                        : -1;
+        int reason = message.indexOf(": ", host);
+        return host < 0
+                ? first
+                : message.substring(0, host + 1)
+                        + peer
+                        + (reason < 0 ? "" : Masks.ofMessage(message.substring(reason)));
     }
 
     private <K> List<Map.Entry<K, Double>> mostFrequent(Function<Occurrence, K> value) {

@@ -2,7 +2,9 @@ package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.tempopb.TraceCause;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.model.TraceId;
+import io.tempo.querier.frontend.SampleExtent;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -13,7 +15,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Groups the errors in a selection of traces by where and how they began. Not thread-safe. */
+/**
+ * Groups the errors in a selection of traces by where and how they began. Counts of all spans say
+ * which operations fail and how often; traces are drawn for each of them to say why. Not
+ * thread-safe.
+ */
 public final class ErrorGroups {
 
     private static final int SAMPLE_SIZE = 2000;
@@ -24,54 +30,96 @@ public final class ErrorGroups {
      */
     private static final int MAX_MESSAGES_APART = 8;
 
-    private static final String ANY_ERROR = "{ status = error }";
+    /** Enough to tell the main reasons of an operation's errors apart. */
+    private static final int TRACES_PER_OPERATION = 10;
 
     private final TraceSource source;
     private final Selection selection;
-    private final List<Sample> samples;
+    private final boolean isSampled;
+    private final List<String> warnings = new ArrayList<>();
     private final List<WeightedTrace> traces;
     private final List<ErrorGroup> groups;
+    private final long pendingRequests;
 
-    private ErrorGroups(TraceSource source, Selection selection, List<Sample> samples) {
+    private ErrorGroups(TraceSource source, Selection selection) throws InterruptedException {
         this.source = source;
         this.selection = selection;
-        this.samples = samples;
-        this.traces = samples.stream().map(WeightedTrace::in).flatMap(List::stream).toList();
-        this.groups = group(traces);
+        StratifiedSample sample = new StratifiedSample(drawUniform());
+        isSampled = sample.uniform().size().sampled();
+        if (isSampled) {
+            drawRareOperations(sample);
+        }
+        warnings.addAll(sample.warnings());
+        List<ErrorGroup.Occurrence> all =
+                sample.traces().stream()
+                        .flatMap(ErrorGroups::errorsOf)
+                        .filter(one -> one.isIn(selection))
+                        .toList();
+        List<ErrorGroup.Occurrence> origins =
+                all.stream().filter(new Fragments(source.now()).passedOn(all).negate()).toList();
+        traces = requestsOf(all);
+        pendingRequests = total(traces.stream()) - total(requestsOf(origins).stream());
+        groups = group(origins);
     }
 
     /** Searches for the errors. */
     public static ErrorGroups find(TraceSource source, Selection selection)
             throws InterruptedException {
-        Sample all = Sample.ofAllData(source, request(selection, ANY_ERROR, 0), 0);
-        long causes =
-                all.traces().stream().filter(t -> t.details().outcome() == Outcome.FAILED).count();
-        if (!all.size().sampled() || 2 * causes >= all.traces().size()) {
-            return new ErrorGroups(source, selection, List.of(all));
+        return new ErrorGroups(source, selection);
+    }
+
+    private Sample drawUniform() throws InterruptedException {
+        Sample.Request request = request(SpanOutcome.ANY_ERROR, SAMPLE_SIZE);
+        Sample some = Sample.draw(source, request);
+        // If all traces may fit, they are all read, however much data they are spread over.
+        boolean mayFit =
+                some.dataShare() < 1 && some.size().total() <= SAMPLE_SIZE + SAMPLE_SIZE / 4;
+        return mayFit ? Sample.draw(source, request.from(new SampleExtent(1, 1, 0))) : some;
+    }
+
+    private void drawRareOperations(StratifiedSample sample) throws InterruptedException {
+        SpanCounts counts = SpanCounts.ofErrors(source, selection, selection.seconds());
+        List<Stratum> left =
+                sample.fill(
+                        counts.strata(),
+                        counts,
+                        TRACES_PER_OPERATION,
+                        (strata, size, extent) ->
+                                Sample.draw(
+                                        source,
+                                        request(Stratum.condition(strata), size).from(extent)));
+        if (selection.canBeCounted()) {
+            sample.calibrate(counts);
         }
-        // Failed requests get a sample of their own, or frequent handled errors would hide them.
-        Sample.Request failures =
-                request(
-                        selection,
-                        WeightedTrace.FAILED,
-                        all.estimate(WeightedTrace::hasUnhandledError));
-        Sample failed = Sample.ofAllData(source, failures, all.dataShare());
-        return new ErrorGroups(source, selection, List.of(failed, all.without(failed)));
+        warnings.addAll(counts.warnings());
+        warnings.addAll(StratifiedSample.unexplained(left));
     }
 
-    private static Sample.Request request(Selection selection, String filter, double expected) {
+    private Sample.Request request(String condition, int size) {
         return new Sample.Request(
-                selection.spans(filter), DetailsHint.ERRORS, SAMPLE_SIZE, 1, expected);
+                selection.spans("{ " + condition + " }"), DetailsHint.ERRORS, size, 1);
     }
 
-    private static List<ErrorGroup> group(List<WeightedTrace> traces) {
+    private static Stream<ErrorGroup.Occurrence> errorsOf(WeightedTrace request) {
+        return ErrorKey.errorsOf(request.trace()).stream()
+                .map(error -> new ErrorGroup.Occurrence(request, error));
+    }
+
+    private static List<WeightedTrace> requestsOf(List<ErrorGroup.Occurrence> errors) {
+        Map<TraceId, WeightedTrace> byId = new LinkedHashMap<>();
+        errors.forEach(one -> byId.put(one.trace().traceId(), one.request()));
+        return List.copyOf(byId.values());
+    }
+
+    private static long total(Stream<WeightedTrace> requests) {
+        return Math.round(requests.mapToDouble(WeightedTrace::weight).sum());
+    }
+
+    private static List<ErrorGroup> group(List<ErrorGroup.Occurrence> errors) {
         Map<ErrorKey, ErrorGroup> byKey = new LinkedHashMap<>();
-        for (WeightedTrace request : traces) {
-            for (TraceCause error : ErrorKey.errorsOf(request.trace())) {
-                ErrorKey key = ErrorKey.of(error);
-                byKey.computeIfAbsent(key, ErrorGroup::new)
-                        .add(key, new ErrorGroup.Occurrence(request, error));
-            }
+        for (ErrorGroup.Occurrence occurrence : errors) {
+            ErrorKey key = ErrorKey.of(occurrence.error());
+            byKey.computeIfAbsent(key, ErrorGroup::new).add(key, occurrence);
         }
         List<ErrorGroup> groups = new ArrayList<>();
         Map<ErrorKey, Integer> messages = new HashMap<>();
@@ -90,18 +138,18 @@ public final class ErrorGroups {
     }
 
     private static List<ErrorGroup> sorted(List<ErrorGroup> groups) {
-        record Counted(ErrorGroup group, long failed, long refused, long requests) {}
+        record Counted(ErrorGroup group, long failed, long unhandled, long requests) {}
         return groups.stream()
                 .map(
                         group ->
                                 new Counted(
                                         group,
                                         group.requests(Outcome.FAILED),
-                                        group.requests(Outcome.REFUSED),
+                                        group.requests() - group.requests(Outcome.HANDLED),
                                         group.requests()))
                 .sorted(
                         Comparator.comparingLong(Counted::failed)
-                                .thenComparingLong(Counted::refused)
+                                .thenComparingLong(Counted::unhandled)
                                 .thenComparingLong(Counted::requests)
                                 .reversed())
                 .map(Counted::group)
@@ -109,45 +157,51 @@ public final class ErrorGroups {
     }
 
     /** The groups, with their counts in steps of this length. */
-    public ErrorReport report(long stepSeconds) {
-        long total = Math.round(traces.stream().mapToDouble(WeightedTrace::weight).sum());
+    public ErrorReport report(long stepSeconds) throws InterruptedException {
+        long total = total(traces.stream());
         return new ErrorReport(
                 requests(Outcome.FAILED),
                 requests(Outcome.REFUSED),
                 requests(Outcome.HANDLED),
                 requests(Outcome.UNDECIDED),
-                new SampleSize(
-                        traces.size(),
-                        total,
-                        total > traces.size()
-                                || samples.stream().anyMatch(one -> one.size().sampled())),
+                requests(Outcome.CANCELLED),
+                pendingRequests,
+                new SampleSize(traces.size(), total, total > traces.size() || isSampled),
                 selection.startSeconds() * 1000,
                 stepSeconds * 1000,
-                groups.stream()
+                described(groups, stepSeconds).stream()
+                        .sorted(Comparator.comparing(group -> group.trend().isEmpty()))
                         .limit(MAX_GROUPS)
-                        .map(group -> group.describe(selection, stepSeconds))
                         .toList(),
                 Math.max(0, groups.size() - MAX_GROUPS),
-                Stream.concat(
-                                samples.stream().flatMap(sample -> sample.warnings().stream()),
-                                WeightedTrace.samplingNote(traces).stream())
-                        .distinct()
-                        .toList());
+                warnings.stream().distinct().toList());
+    }
+
+    private List<ErrorReport.Group> described(List<ErrorGroup> some, long stepSeconds)
+            throws InterruptedException {
+        if (some.isEmpty()) {
+            return List.of();
+        }
+        SpanCounts steps =
+                isSampled && selection.canBeCounted()
+                        ? SpanCounts.ofErrors(source, selection, stepSeconds)
+                        : SpanCounts.NONE;
+        return some.stream()
+                .map(new ErrorTimeline(source, selection, stepSeconds, steps, traces)::describe)
+                .toList();
     }
 
     private long requests(Outcome outcome) {
-        return Math.round(
-                traces.stream()
-                        .filter(one -> one.outcome() == outcome)
-                        .mapToDouble(WeightedTrace::weight)
-                        .sum());
+        return total(traces.stream().filter(one -> one.outcome() == outcome));
     }
 
     /** Searches for who is hit by the group with an id; empty if there is no such group. */
     public Optional<ErrorImpact> impact(String id, long stepSeconds) throws InterruptedException {
         for (ErrorGroup group : groups) {
             if (group.key().id().equals(id)) {
-                return Optional.of(new ImpactSearch(source, selection, group).run(stepSeconds));
+                return Optional.of(
+                        new ImpactSearch(source, selection, group)
+                                .run(described(List.of(group), stepSeconds).getFirst()));
             }
         }
         return Optional.empty();

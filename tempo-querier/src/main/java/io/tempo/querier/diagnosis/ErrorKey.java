@@ -13,7 +13,8 @@ import java.util.stream.Stream;
 /**
  * What tells one error from another.
  *
- * @param message masked; "" if the span has only a code
+ * @param message masked; "" if the span has only a code, or is a time-out, whose words depend on
+ *     which side noticed it first
  */
 record ErrorKey(
         String service,
@@ -33,7 +34,9 @@ record ErrorKey(
                 error.getExceptionType(),
                 error.getCode(),
                 Peers.masked(error.getPeer()),
-                error.getMessageField().isEmpty() ? "" : Masks.ofMessage(error.getMessage()));
+                error.getMessageField().isEmpty() || !error.getWaitingFor().isEmpty()
+                        ? ""
+                        : Masks.ofMessage(error.getMessage()));
     }
 
     /** The errors of a trace, its cause first. */

@@ -5,14 +5,19 @@ import java.util.List;
 /**
  * The errors in a selection of traces. All counts are of traces, and estimates if it is sampled.
  *
- * @param failedRequests this and the next three: by {@link io.tempo.core.search.Outcome}
- * @param groups those that make requests fail first, then the most frequent
+ * @param failedRequests this and the next four: by {@link io.tempo.core.cause.Outcome}
+ * @param pendingRequests recent ones that are in no group, because the span in which their error
+ *     began has not arrived
+ * @param groups new and growing ones first, then those that make requests fail, then the most
+ *     frequent
  */
 public record ErrorReport(
         long failedRequests,
         long refusedRequests,
         long handledRequests,
         long undecidedRequests,
+        long cancelledRequests,
+        long pendingRequests,
         SampleSize sample,
         long startUnixMs,
         long stepMs,
@@ -25,9 +30,11 @@ public record ErrorReport(
      *
      * @param message masked where the messages differ
      * @param waitingFor of a time-out, the operation that it most often waited for; else ""
-     * @param failed failed requests of which it is the cause; likewise {@code refused}
+     * @param failed failed requests of which it is the cause; likewise {@code refused} and {@code
+     *     cancelled}
      * @param handled requests that got over it
      * @param undecided the other requests that have it
+     * @param trend "new", "growing" or ""
      * @param counts requests in each step of the report
      * @param query TraceQL that finds its spans
      * @param examples the newest
@@ -47,6 +54,8 @@ public record ErrorReport(
             long refused,
             long handled,
             long undecided,
+            long cancelled,
+            String trend,
             List<Long> counts,
             long firstUnixMs,
             long lastUnixMs,

@@ -11,10 +11,14 @@ enum FieldRole {
     USER("(?!db\\.|process\\.)(.*[._-])?(user|enduser|customer)([._-]?(id|name|email|hash))?"),
     VERSION("(service|app|deployment)\\.version|version"),
     POD("k8s\\.pod\\.name|host\\.name|service\\.instance\\.id"),
-    /** Where a service runs, the path that was requested, and the application's own attributes. */
+    /**
+     * Where a service runs, the path or statement that was requested, and the application's own
+     * attributes.
+     */
     OTHER(
             "cloud\\.(region|availability_zone)|k8s\\.(cluster|namespace|node)\\.name"
                     + "|deployment\\.environment(\\.name)?|url\\.path|http\\.target"
+                    + "|db\\.(statement|query\\.text)"
                     + "|(?!(client|cloud|code|container|db|error|exception|express|gen_ai|host|http"
                     + "|k8s|messaging|net|network|os|otel|peer|process|rpc|server|service|telemetry"
                     + "|thread|url|user_agent)(\\.|$)).*");

@@ -1,23 +1,22 @@
 package io.tempo.querier.diagnosis;
 
 import com.google.common.base.Ascii;
-import com.google.common.collect.LinkedHashMultiset;
-import com.google.common.collect.Multiset;
 
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.search.SpanMatch;
 import io.tempo.core.search.SpanSetMatch;
-import io.tempo.core.search.TraceMatch;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Counts in how many traces of a sample each value of an attribute occurs, by service. */
 final class FieldShares {
@@ -33,13 +32,29 @@ final class FieldShares {
 
     private static final double MIN_EXCESS = 0.2;
 
-    private final Map<Place, Multiset<AnyValue>> values = new LinkedHashMap<>();
-    private final Multiset<Place> traces = LinkedHashMultiset.create();
+    private final Map<Place, Map<AnyValue, Tally>> values = new LinkedHashMap<>();
+    private final Map<Place, Tally> traces = new HashMap<>();
+
+    /** Some traces, with the sums of their weights and of the squares of these. */
+    private record Tally(int traces, double requests, double squares) {
+
+        static final Tally NONE = new Tally(0, 0, 0);
+
+        Tally plus(Tally other) {
+            return new Tally(
+                    traces + other.traces, requests + other.requests, squares + other.squares);
+        }
+
+        /** The size of an unweighted sample that is as precise (Kish, 1965). */
+        double effectiveSize() {
+            return requests * requests / squares;
+        }
+    }
 
     private record Place(String service, String key) {}
 
     private FieldShares(Sample sample) {
-        sample.traces().forEach(this::add);
+        WeightedTrace.in(sample).forEach(this::add);
     }
 
     /**
@@ -49,16 +64,12 @@ final class FieldShares {
             List<ExamplePaths.Field> fields, Sample hit, Sample others) {
         FieldShares ofHit = new FieldShares(hit);
         FieldShares ofOthers = new FieldShares(others);
-        double weight =
-                WeightedTrace.in(hit).stream()
-                        .mapToDouble(WeightedTrace::weight)
-                        .average()
-                        .orElse(1);
+
         List<ErrorImpact.Field> compared = new ArrayList<>();
         for (ExamplePaths.Field field : fields) {
             for (Place place : ofHit.values.keySet()) {
                 if (place.key().equals(field.key())) {
-                    ErrorImpact.Field one = ofHit.compare(field, place, ofOthers, weight);
+                    ErrorImpact.Field one = ofHit.compare(field, place, ofOthers);
                     if (one.distinctive() || field.role() != FieldRole.OTHER) {
                         compared.add(one);
                     }
@@ -68,81 +79,95 @@ final class FieldShares {
         return compared;
     }
 
-    private void add(TraceMatch trace) {
+    /** Only the distinctive fields, the largest difference first. */
+    static Stream<ErrorImpact.Field> distinctive(
+            List<ExamplePaths.Field> fields, Sample hit, Sample others) {
+        return compare(fields, hit, others).stream()
+                .filter(ErrorImpact.Field::distinctive)
+                .sorted(
+                        Comparator.comparingDouble(
+                                field ->
+                                        field.values().getFirst().othersShare()
+                                                - field.values().getFirst().share()));
+    }
+
+    private void add(WeightedTrace request) {
+        Tally one = new Tally(1, request.weight(), request.weight() * request.weight());
         Set<Place> places = new HashSet<>();
         Set<Map.Entry<Place, AnyValue>> seen = new HashSet<>();
-        for (SpanSetMatch set : trace.spanSets()) {
+        for (SpanSetMatch set : request.trace().spanSets()) {
             for (SpanMatch span : set.spans()) {
                 String service = ExamplePaths.textOf(span.attributes(), TraceTable.SERVICE_NAME);
                 for (KeyValue attribute : span.attributes()) {
                     Place place = new Place(service, attribute.getKey());
                     AnyValue value = attribute.getValue();
                     if (!textOf(value).isEmpty() && seen.add(Map.entry(place, value))) {
-                        values.computeIfAbsent(place, _ -> LinkedHashMultiset.create()).add(value);
+                        values.computeIfAbsent(place, _ -> new LinkedHashMap<>())
+                                .merge(value, one, Tally::plus);
                         places.add(place);
                     }
                 }
             }
         }
-        traces.addAll(places);
+        places.forEach(place -> traces.merge(place, one, Tally::plus));
     }
 
-    private ErrorImpact.Field compare(
-            ExamplePaths.Field field, Place place, FieldShares others, double weight) {
-        Multiset<AnyValue> counts = values.get(place);
+    private ErrorImpact.Field compare(ExamplePaths.Field field, Place place, FieldShares others) {
+        Map<AnyValue, Tally> counts = values.get(place);
         List<AnyValue> distinctive =
-                counts.elementSet().stream()
+                counts.keySet().stream()
                         .filter(value -> isDistinctive(place, value, others))
                         .toList();
         List<ErrorImpact.Value> shown =
-                counts.elementSet().stream()
+                counts.keySet().stream()
                         .sorted(
                                 Comparator.<AnyValue, Boolean>comparing(distinctive::contains)
-                                        .thenComparingInt(counts::count)
+                                        .thenComparingDouble(value -> counts.get(value).requests())
                                         .reversed())
                         .limit(MAX_VALUES)
-                        .map(value -> describe(place, value, others, weight))
+                        .map(value -> describe(place, value, others))
                         .toList();
         return new ErrorImpact.Field(
                 field.text(),
                 place.service(),
                 field.role().word(),
-                counts.elementSet().size(),
+                counts.size(),
                 !distinctive.isEmpty(),
                 shown);
     }
 
     private boolean isDistinctive(Place place, AnyValue value, FieldShares others) {
-        return count(place, value) >= MIN_REQUESTS
-                && others.traces.contains(place)
+        return count(place, value).traces() >= MIN_REQUESTS
+                && others.traces.containsKey(place)
                 && share(place, value) - others.share(place, value) >= MIN_EXCESS
                 && new RankTest()
-                        .add(flags(place, value), others.flags(place, value))
-                        .confirms(1, values.get(place).elementSet().size());
+                        .addShares(
+                                traces.get(place).effectiveSize(),
+                                share(place, value),
+                                others.traces.get(place).effectiveSize(),
+                                others.share(place, value))
+                        .confirms(1, values.get(place).size());
     }
 
-    private ErrorImpact.Value describe(
-            Place place, AnyValue value, FieldShares others, double weight) {
+    private ErrorImpact.Value describe(Place place, AnyValue value, FieldShares others) {
         String text = textOf(value);
         return new ErrorImpact.Value(
                 Ascii.truncate(text, MAX_VALUE_LENGTH, "…"),
                 value.hasStringValue() ? Masks.literal(text) : text,
-                Math.round(count(place, value) * weight),
+                Math.round(count(place, value).requests()),
                 Figures.rounded(share(place, value)),
-                others.traces.contains(place) ? Figures.rounded(others.share(place, value)) : null);
+                others.traces.containsKey(place)
+                        ? Figures.rounded(others.share(place, value))
+                        : null);
     }
 
-    private int count(Place place, AnyValue value) {
-        return values.containsKey(place) ? values.get(place).count(value) : 0;
+    private Tally count(Place place, AnyValue value) {
+        return values.getOrDefault(place, Map.of()).getOrDefault(value, Tally.NONE);
     }
 
     /** Of the traces that have the attribute. */
     private double share(Place place, AnyValue value) {
-        return (double) count(place, value) / traces.count(place);
-    }
-
-    private double[] flags(Place place, AnyValue value) {
-        return RankTest.flags(count(place, value), traces.count(place));
+        return count(place, value).requests() / traces.get(place).requests();
     }
 
     /** "" for values that do not name anybody, such as floats and arrays. */

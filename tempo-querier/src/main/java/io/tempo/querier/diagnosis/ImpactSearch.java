@@ -27,25 +27,14 @@ final class ImpactSearch {
         this.group = group;
     }
 
-    ErrorImpact run(long stepSeconds) throws InterruptedException {
-        ErrorReport.Group described = group.describe(selection, stepSeconds);
+    ErrorImpact run(ErrorReport.Group described) throws InterruptedException {
+
         ExamplePaths paths = paths();
         Sample hit = sample(selection.spans(group.filter()), paths, group::isIn);
         // Not within the selection, which often has only failed requests.
         Selection sameRoots =
                 new Selection(
-                        WeightedTrace.withRoots(
-                                described.roots().stream()
-                                        .map(
-                                                root ->
-                                                        new Operation(
-                                                                root.service(),
-                                                                root.operation(),
-                                                                "",
-                                                                false))
-                                        .toList()),
-                        selection.startSeconds(),
-                        selection.endSeconds());
+                        group.requestFilter(), selection.startSeconds(), selection.endSeconds());
         Sample others = sample(sameRoots, paths, Predicate.not(group::isIn));
         List<ErrorImpact.Field> fields =
                 FieldShares.compare(paths.fields(), hit, others).stream()
@@ -90,7 +79,7 @@ final class ImpactSearch {
                         DetailsHint.ERRORS,
                         FieldShares.SAMPLE_SIZE,
                         FieldShares.SPANS_PER_TRACE);
-        return Sample.ofSomeData(source, request, 1).where(wanted);
+        return Sample.draw(source, request).where(wanted);
     }
 
     private static String text(

@@ -9,11 +9,21 @@ final class Masks {
 
     private static final String NUMBER = "<n>";
     private static final String ID = "<id>";
+    private static final String VALUE = "<value>";
+
+    /** Stands for bytes that are no UTF-8. */
+    private static final String REPLACED = "\uFFFD";
 
     /** A word with a digit or an {@code @}, unless it is a status code that is named as one. */
     private static final Pattern WORD =
             Pattern.compile(
                     "(?i)\\b(?:status|code|http)[ :=]{1,3}\\d{1,5}\\b|(\\w++(?:[.@-]\\w++){0,16})");
+
+    /** Quotes after a colon or an equals sign are around input; others mostly around a name. */
+    private static final Pattern INPUT =
+            Pattern.compile(
+                    "(?<=[:=]"
+                        + " ?)(?:\"[^\"\\s]{1,80}\"|'[^'\\s]{1,80}')(?=[.)]?$)|(?<=\\)=)\\([^()]{1,80}\\)");
 
     private static final Pattern ID_IN_PATH =
             Pattern.compile("(?<=/)(?:\\d++|(?=[a-fA-F-]{0,32}\\d)[0-9a-fA-F-]{16,}+)(?=[/?]|$)");
@@ -22,15 +32,16 @@ final class Masks {
     private static final Pattern ADDRESS_IN_URL =
             Pattern.compile("(?<=//)(?!127\\.)\\d++(?:\\.\\d++){3}(?=[:/]|$)");
 
-    private static final Pattern PLACEHOLDER = Pattern.compile(NUMBER + "|" + ID + "|…$");
+    private static final Pattern PLACEHOLDER =
+            Pattern.compile(NUMBER + "|" + ID + "|" + VALUE + "|" + REPLACED + "|…$");
     private static final Pattern SPECIAL = Pattern.compile("[\\\\.+*?()|\\[\\]{}^$]");
     private static final Pattern DECIMAL = Pattern.compile("[\\d.]+");
 
     private Masks() {}
 
-    /** A message with its numbers and ids masked: "user 39 not found" has one. */
+    /** A message with its numbers, ids and quoted input masked: "user 39 not found" has one. */
     static String ofMessage(String message) {
-        return WORD.matcher(message)
+        return WORD.matcher(INPUT.matcher(message).replaceAll(VALUE))
                 .replaceAll(
                         word -> {
                             String text = word.group(1);
@@ -66,6 +77,8 @@ final class Masks {
                         .replaceAll("\\\\$0")
                         .replace(NUMBER, "[0-9.]+")
                         .replace(ID, "[\\w.@-]+")
+                        .replace(VALUE, "(?s:.+)")
+                        .replaceAll(REPLACED + "+", ".+")
                         .replaceFirst("…$", "(?s:.*)");
         return field + " =~ " + literal(regex);
     }

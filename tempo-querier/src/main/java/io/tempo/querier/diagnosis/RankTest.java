@@ -100,6 +100,15 @@ final class RankTest {
         return values >= MIN_VALUES && Math.round(events) >= Math.min(MIN_EVENTS, values);
     }
 
+    /**
+     * By how many standard deviations a count of events exceeds an earlier one.
+     *
+     * @param exposure the requests or the time of the count, as a multiple of those of the earlier
+     */
+    static double growth(double events, double earlier, double exposure) {
+        return (events - exposure * earlier) / Math.sqrt(exposure * (events + earlier));
+    }
+
     /** Values of 0 or 1. */
     static double[] flags(int set, int count) {
         double[] flags = new double[count];

@@ -5,7 +5,7 @@ import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.LongSummaryStatistics;
+import java.util.function.ToDoubleFunction;
 
 /** Finds root operations that are requested much more or less often than at another time. */
 final class RequestRates {
@@ -21,23 +21,33 @@ final class RequestRates {
 
     private RequestRates() {}
 
-    static List<Difference> in(CallTree tree, Traffic current, Traffic baseline) {
-        double now = observedMinutes(current);
-        double then = observedMinutes(baseline);
-        if (now == 0 || then == 0) {
+    static List<Difference> in(Sides sides, CallTree tree, Traffic current, Traffic baseline)
+            throws InterruptedException {
+        double now = minutes(sides, sides.current(), current);
+        double then = minutes(sides, sides.baseline(), baseline);
+        if (now <= 0 || then <= 0) {
             return List.of();
         }
-        List<Difference> found = new ArrayList<>();
+        List<CallNode> suspects = new ArrayList<>();
         for (CallNode root : tree.nodes().stream().filter(CallNode::isRoot).toList()) {
-            double before = root.totalRequests(BASELINE) / then;
-            double after = root.totalRequests(CURRENT) / now;
-            // At equal rates, the share of the current requests is binomial.
-            double requests = root.requests(CURRENT) + root.requests(BASELINE);
-            double seenNow = now * drawnShare(root, CURRENT, current);
-            double p = seenNow / (seenNow + then * drawnShare(root, BASELINE, baseline));
-            double score =
-                    (root.requests(CURRENT) - requests * p) / Math.sqrt(requests * p * (1 - p));
-            if (Math.abs(score) >= SIGNIFICANT && Figures.differ(before, after, MIN_FACTOR)) {
+            double exposure =
+                    now
+                            * drawnShare(root, CURRENT, current)
+                            / (then * drawnShare(root, BASELINE, baseline));
+            if (Math.abs(RankTest.growth(root.requests(CURRENT), root.requests(BASELINE), exposure))
+                    >= SIGNIFICANT) {
+                suspects.add(root);
+            }
+        }
+        ToDoubleFunction<CallNode> earlier =
+                requests(sides.source(), sides.baseline(), BASELINE, baseline, suspects);
+        ToDoubleFunction<CallNode> later =
+                requests(sides.source(), sides.current(), CURRENT, current, suspects);
+        List<Difference> found = new ArrayList<>();
+        for (CallNode root : suspects) {
+            double before = earlier.applyAsDouble(root) / then;
+            double after = later.applyAsDouble(root) / now;
+            if (Figures.differ(before, after, MIN_FACTOR)) {
                 found.add(
                         new Difference(
                                 after > before
@@ -62,15 +72,43 @@ final class RequestRates {
     private static double drawnShare(CallNode root, CallNode.Side side, Traffic traffic) {
         return root.requests(side) > 0
                 ? root.requests(side) / root.totalRequests(side)
-                : traffic.size().traces() / traffic.requests();
+                : Math.max(1, traffic.size().traces()) / Math.max(1, traffic.requests());
     }
 
-    /** From the first trace to the last, since data may cover only a part of a time range. */
-    private static double observedMinutes(Traffic traffic) {
-        LongSummaryStatistics starts =
-                traffic.traces().stream()
-                        .mapToLong(one -> one.trace().startNanos())
-                        .summaryStatistics();
-        return starts.getCount() < 2 ? 0 : (starts.getMax() - starts.getMin()) / 60e9;
+    /**
+     * Counts where the side is sampled: runs of rows can miss a sender whose ids lie close
+     * together.
+     */
+    private static ToDoubleFunction<CallNode> requests(
+            TraceSource source,
+            Selection selection,
+            CallNode.Side side,
+            Traffic traffic,
+            List<CallNode> roots)
+            throws InterruptedException {
+        if (roots.isEmpty() || !traffic.size().sampled() || !selection.canBeCounted()) {
+            return root -> root.totalRequests(side);
+        }
+        SpanCounts counts = SpanCounts.byOperation(source, selection, SpanCounts.ROOTS);
+        // A top span whose parent is missing is not counted.
+        return root -> {
+            double counted = counts.of(Stratum.of(root.operation()));
+            return counted > 0 ? counted : root.totalRequests(side);
+        };
+    }
+
+    /** The time range of a side, cut at the present; the earlier one also where its data begins. */
+    private static double minutes(Sides sides, Selection side, Traffic traffic) {
+        long start = side.startSeconds();
+        long end = Math.min(side.endSeconds(), sides.source().now().getEpochSecond());
+        if (start == Math.min(sides.current().startSeconds(), sides.baseline().startSeconds())) {
+            start =
+                    traffic.traces().stream()
+                            .mapToLong(one -> Figures.unixMillis(one.trace().startNanos()) / 1000)
+                            .filter(second -> second >= side.startSeconds())
+                            .min()
+                            .orElse(end);
+        }
+        return (end - start) / 60.0;
     }
 }

@@ -13,6 +13,7 @@ import io.tempo.querier.frontend.SampleAnswer.Drawn;
 import io.tempo.querier.frontend.SampleExtent;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -34,48 +35,57 @@ record Sample(List<Drawn> drawn, double keyLimit, double dataShare, List<String>
      * What to draw.
      *
      * @param spans the most spans of each span set
-     * @param expected as {@link SampleExtent#expectedTraces}
+     * @param details empty for none, which spares the search from joining split traces
      */
-    record Request(Selection selection, DetailsHint details, int size, int spans, double expected) {
+    record Request(
+            Selection selection,
+            Optional<DetailsHint> details,
+            int size,
+            int spans,
+            SampleExtent extent) {
 
+        /** From as much of the data as is needed. */
         Request(Selection selection, DetailsHint details, int size, int spans) {
-            this(selection, details, size, spans, 0);
+            this(selection, Optional.of(details), size, spans, new SampleExtent(0, 1, 0));
+        }
+
+        Request from(SampleExtent other) {
+            return new Request(selection, details, size, spans, other);
+        }
+
+        Request of(Selection other) {
+            return new Request(other, details, size, spans, extent);
         }
 
         /** One more trace tells how many there are. */
         private TraceSource.Search search() {
             return new TraceSource.Search(
-                    selection.withHints("order=\"random\", " + details.text()), size + 1, spans);
+                    selection.withHints(
+                            "order=\"random\""
+                                    + details.map(hint -> ", " + hint.text()).orElse("")),
+                    size + 1,
+                    spans);
         }
     }
 
-    /** Draws at least this share of every block, so that even a short time is in the sample. */
-    static Sample ofAllData(TraceSource source, Request request, double minDataShare)
-            throws InterruptedException {
-        return take(source, request, new SampleExtent(minDataShare, 1, true, request.expected()));
-    }
-
-    /** Draws from as much data as is needed, but at most from this share. */
-    static Sample ofSomeData(TraceSource source, Request request, double maxDataShare)
-            throws InterruptedException {
-        return take(source, request, new SampleExtent(0, maxDataShare, false, request.expected()));
-    }
-
     /** The sample is smaller than requested if its traces do not fit in memory. */
-    private static Sample take(TraceSource source, Request request, SampleExtent extent)
-            throws InterruptedException {
+    static Sample draw(TraceSource source, Request request) throws InterruptedException {
         int size = request.size();
         SampleAnswer answer;
         try {
-            answer = source.sample(request.search(), extent);
+            answer = source.sample(request.search(), request.extent());
         } catch (AnswerTooLargeException e) {
             if (size <= SMALLEST) {
                 throw e;
             }
-            return take(
+            return draw(
                     source,
-                    new Request(request.selection(), request.details(), size / 4, request.spans()),
-                    extent);
+                    new Request(
+                            request.selection(),
+                            request.details(),
+                            size / 4,
+                            request.spans(),
+                            request.extent()));
         }
         List<Drawn> drawn = answer.traces();
         return new Sample(
@@ -97,11 +107,6 @@ record Sample(List<Drawn> drawn, double keyLimit, double dataShare, List<String>
     /** How many traces each one of the sample stands for. */
     double weight() {
         return 1 / share();
-    }
-
-    /** How many stored traces of the selection pass a test; as if one did, if none here does. */
-    double estimate(Predicate<WeightedTrace> test) {
-        return weight() * Math.max(1, WeightedTrace.in(this).stream().filter(test).count());
     }
 
     SampleSize size() {

@@ -92,6 +92,26 @@ public record Selection(String query, long startSeconds, long endSeconds) {
         return new Selection(query + " with (" + hints + ")", startSeconds, endSeconds);
     }
 
+    /** All traces in the same time. */
+    Selection everything() {
+        return new Selection(ALL, startSeconds, endSeconds);
+    }
+
+    /** The same query in so many seconds before this time. */
+    Selection before(long seconds) {
+        return new Selection(query, Math.max(0, startSeconds - seconds), startSeconds);
+    }
+
+    /** The length of the time range; at least 1. */
+    long seconds() {
+        return Math.max(1, endSeconds - startSeconds);
+    }
+
+    /** Whether a metrics function can follow {@link #spans}. */
+    boolean canBeCounted() {
+        return parses("((" + query + ") && { }) | { } | count_over_time()");
+    }
+
     /** Whether the time ranges share more than a boundary. */
     boolean overlaps(Selection other) {
         return startSeconds < other.endSeconds && other.startSeconds < endSeconds;

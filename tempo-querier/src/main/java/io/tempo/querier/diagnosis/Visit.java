@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis;
 
+import io.tempo.core.cause.Outcome;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.TraceCall;
 
@@ -55,6 +56,11 @@ record Visit(WeightedTrace request, TraceCall calls) {
     /** Whether that error made the request fail. */
     boolean isCause() {
         return calls.getCause();
+    }
+
+    /** Whether it did, or the trace leaves that open. */
+    boolean mayHarm() {
+        return isCause() || (isOrigin() && request.outcome() == Outcome.UNDECIDED);
     }
 
     int count() {

@@ -1,6 +1,5 @@
 package io.tempo.querier.diagnosis;
 
-import static java.util.stream.Collectors.joining;
 
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.search.TraceMatch;
@@ -21,12 +20,6 @@ record WeightedTrace(TraceMatch trace, double weight) {
     private static final String TOP_SPAN =
             "nestedSetParent < 0 || (nestedSetParent = 1 && trace:rootName = \"\")";
 
-    /** Selects most failed requests, also below a click, and few that handled their errors. */
-    static final String FAILED =
-            "{ status = error && ("
-                    + TOP_SPAN
-                    + " || kind = consumer || (kind = server && nestedSetParent = 2)) }";
-
     static List<WeightedTrace> in(Sample sample) {
         return sample.traces().stream()
                 .map(
@@ -36,11 +29,11 @@ record WeightedTrace(TraceMatch trace, double weight) {
                 .toList();
     }
 
-    /** The TraceQL filter for the requests that have one of some {@link #root}s. */
-    static String withRoots(Collection<Operation> roots) {
-        return roots.stream()
-                .map(root -> Masks.operation(root.service(), root.name()))
-                .collect(joining(") || (", "{ ((", ")) && (" + TOP_SPAN + ") }"));
+    /** The TraceQL condition for the span that has the {@link #name}. */
+    String nameCondition() {
+        Operation name = name();
+        return Masks.operation(name.service(), name.name())
+                + (name.equals(root()) ? " && (" + TOP_SPAN + ")" : "");
     }
 
     /** The warning that figures are weighted by trace states, if they are. */
@@ -57,9 +50,16 @@ record WeightedTrace(TraceMatch trace, double weight) {
         return trace.details().outcome();
     }
 
-    /** Whether {@link #FAILED} is likely to select it. */
-    boolean hasUnhandledError() {
-        return outcome() == Outcome.FAILED || outcome() == Outcome.REFUSED;
+    /** The {@link #root}; if its name is only an HTTP method, the route or operation below it. */
+    Operation name() {
+        TraceRequest request = trace.details().request();
+        return request.getOperation().isEmpty()
+                ? root()
+                : new Operation(
+                        request.getOperationServiceName(),
+                        Masks.ofName(request.getOperation()),
+                        "",
+                        false);
     }
 
     /** The operation of the root; if that is missing, of the top span. */

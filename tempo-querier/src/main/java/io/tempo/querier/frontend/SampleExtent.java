@@ -5,10 +5,7 @@ package io.tempo.querier.frontend;
  *
  * @param minShare from 0 to {@code maxShare}
  * @param maxShare above 0, at most 1
- * @param isOfAllBlocks whether each block gives its share, so that no short time is missed;
- *     otherwise some of many small blocks stand for all
  * @param expectedTraces about how many traces match in all of the data, which saves rounds; 0 if
  *     that is not known
  */
-public record SampleExtent(
-        double minShare, double maxShare, boolean isOfAllBlocks, double expectedTraces) {}
+public record SampleExtent(double minShare, double maxShare, double expectedTraces) {}

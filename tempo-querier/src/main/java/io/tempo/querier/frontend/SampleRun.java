@@ -11,16 +11,12 @@ import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 
 /**
  * Runs a search in {@link TraceOrder#RANDOM} order on only as much data as it needs: on a {@link
- * SampleRange} of the traces, which is widened until enough of them match.
+ * SampleRange} of the traces of every block, which is widened until enough of them match.
  */
 final class SampleRun {
     /** Less data than this is read at once. */
@@ -42,16 +38,8 @@ final class SampleRun {
     private static final int MAX_GROWTH = 64;
     private static final double LEAST_WINDOW_SHARE = 0.1;
 
-    /**
-     * Each block costs a page of every column, so of many small ones only about so many are read.
-     */
-    private static final double BLOCKS = 24;
-
-    /** Where every block is read, each gives about a page at once: that saves rounds. */
-    private static final double PAGE_TRACES = 128;
-
-    /** Its multiples spread the blocks that are read evenly over the time. */
-    private static final double GOLDEN_RATIO = 0.618_033_988_749_895;
+    /** Each block gives at least about so many traces at once: that saves rounds. */
+    private static final double PAGE_TRACES = 32;
 
     private final QuerySession session;
     private final SearchTask task;
@@ -60,21 +48,10 @@ final class SampleRun {
     /** Of all blocks that may have matches. */
     private long bytes;
 
-    /** A number from 0 to 1 for each stored block. */
-    private final Map<UUID, Double> lots = new HashMap<>();
-
     SampleRun(QuerySession session, SearchTask task, SampleExtent extent) {
         this.session = session;
         this.task = task;
         this.extent = extent;
-        for (BlockMeta block :
-                session.blocks().stream()
-                        .sorted(
-                                Comparator.comparing(BlockMeta::endTime)
-                                        .thenComparing(BlockMeta::blockId))
-                        .toList()) {
-            lots.put(block.blockId(), (lots.size() * GOLDEN_RATIO) % 1);
-        }
     }
 
     SampleAnswer draw() throws InterruptedException {
@@ -97,9 +74,8 @@ final class SampleRun {
                 && top.size() < ENOUGH * wanted / (share < USUAL_BYTES / bytes ? 1 : LEAST_PART)) {
             SampleRange range =
                     new SampleRange(share, Math.min(extent.maxShare(), next > 0.5 ? 1 : next));
-            List<PlannedJob> jobs =
-                    new ArrayList<>(split.joins(place -> rangeOf(place.stored(), range)));
-            scans.forEach(scan -> within(scan, range).ifPresent(jobs::add));
+            List<PlannedJob> jobs = new ArrayList<>(split.joins(_ -> range));
+            scans.forEach(scan -> jobs.add(scan.with(scan.job().subset().within(range))));
             session.run(
                     jobs,
                     new SearchMerger(task, top, session.sources()),
@@ -129,10 +105,7 @@ final class SampleRun {
             traces += own;
             inWindow += own * windowShare(scan);
         }
-        long places =
-                extent.isOfAllBlocks()
-                        ? scans.stream().map(PlannedJob::place).distinct().count()
-                        : 0;
+        long places = scans.stream().map(PlannedJob::place).distinct().count();
         double expected = extent.expectedTraces() > 0 ? extent.expectedTraces() : inWindow;
         return Math.max(
                 shareFor(Math.max(1, expected)), PAGE_TRACES * places / Math.max(1, traces));
@@ -160,29 +133,5 @@ final class SampleRun {
             case Scope.LocalBlock local -> Optional.of(local.part().meta());
             default -> Optional.empty();
         };
-    }
-
-    private Optional<PlannedJob> within(PlannedJob job, SampleRange range) {
-        SampleRange own = rangeOf(blockOf(job), range);
-        return own.from() == own.to()
-                ? Optional.empty()
-                : Optional.of(job.with(job.job().subset().within(own)));
-    }
-
-    /** The range of a block, or of another place, that stands for a range of all data. */
-    private SampleRange rangeOf(Optional<BlockMeta> block, SampleRange range) {
-        if (extent.isOfAllBlocks() || block.isEmpty() || !lots.containsKey(block.get().blockId())) {
-            return range;
-        }
-        return new SampleRange(
-                shareOf(block.get(), range.from()), shareOf(block.get(), range.to()));
-    }
-
-    /**
-     * What a block gives to a share of all data: on average that share, and more to a larger one.
-     */
-    private double shareOf(BlockMeta block, double share) {
-        double chance = Math.clamp(BLOCKS * block.size() / Math.max(1, bytes), share, 1);
-        return lots.get(block.blockId()) < chance ? share / chance : 0;
     }
 }

@@ -1,20 +1,22 @@
 package io.tempo.querier.job;
 
 import com.google.common.hash.Hashing;
+import com.google.common.math.IntMath;
 
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 
+import java.math.RoundingMode;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.stream.IntStream;
 
 /**
  * A random share of the traces: those whose lot, a number from 0 to 1, is in a range.
  *
- * <p>Blocks are sorted by id, so where ids are random, the lot is the id's place among all ids, and
- * a sample has neighbouring rows on few pages. Ids that count up, begin with a time or have only 64
- * bits crowd together. Their lot is a hash, as is that of traces in memory.
+ * <p>In a row group the lot follows from the position, so that a sample is runs of neighbouring
+ * rows on few pages. The runs are spread evenly, from an offset that differs by row group. So each
+ * trace has the same chance, also if samplers or clocks make its id less than random. Elsewhere the
+ * lot is a hash of the id.
  *
  * @param from included
  * @param to excluded
@@ -22,19 +24,11 @@ import java.util.stream.IntStream;
 public record SampleRange(double from, double to) {
     public static final SampleRange ALL = new SampleRange(0, 1);
 
-    /** Where lots begin among the ids: far from zero and from ids that begin with today's time. */
-    private static final long ORIGIN = 0xA000_0000_0000_0000L;
+    /** Longer runs read fewer pages, but neighbours may all be of one sender or one time. */
+    private static final int MAX_RUN_ROWS = 64;
 
-    /** A smaller block has few pages, and too few ids to tell whether they are random. */
-    private static final int MIN_TRACES = 256;
-
-    /** So many ids are a crowd if they lie within the usual gap between two. */
-    private static final int CROWD = 12;
-
-    /** A row group whose ids are this much denser than random ones is a crowd as a whole. */
-    private static final double MAX_DENSITY = 1.2;
-
-    private static final double DEVIATIONS = 5;
+    /** A row group with few rows has shorter runs. */
+    private static final int MIN_RUNS = 1024;
 
     public SampleRange {
         if (!(from >= 0 && from <= to && to <= 1)) {
@@ -61,41 +55,35 @@ public record SampleRange(double from, double to) {
         return lot >= from && lot < to;
     }
 
-    /** The rows of the sample in a row group with these ids, of a block with so many traces. */
-    public int[] rows(TraceIds ids, long blockTraces) {
-        BitSet hashed = crowded(ids, blockTraces);
-        return IntStream.range(0, ids.size())
-                .filter(
-                        row ->
-                                hashed.get(row)
-                                        ? contains(ids.get(row))
-                                        : contains(fraction(ids.get(row).high() - ORIGIN)))
-                .toArray();
-    }
-
-    /** Those of some traces that are in the sample, as if they were a block. */
-    public TraceIds among(TraceIds ids) {
-        return TraceIds.of(Arrays.stream(rows(ids, ids.size())).mapToObj(ids::get).toList());
-    }
-
-    private static BitSet crowded(TraceIds ids, long blockTraces) {
-        BitSet crowded = new BitSet();
-        for (int row = 0; row + CROWD <= ids.size(); row++) {
-            if (distance(ids, row, row + CROWD - 1) * blockTraces < 1) {
-                crowded.set(row, row + CROWD);
+    /** The rows of the sample in a row group with these ids, ascending. */
+    public int[] rows(TraceIds ids) {
+        int rows = ids.size();
+        if (rows == 0) {
+            return new int[0];
+        }
+        // The fraction of the offset rounds the size of the sample up or down without bias.
+        double offset = hashedLot(ids.get(0)) * rows;
+        int bits =
+                IntMath.log2(
+                        Math.max(MIN_RUNS, Math.ceilDiv(rows, MAX_RUN_ROWS)), RoundingMode.CEILING);
+        BitSet drawn = new BitSet(rows);
+        int rank = 0;
+        for (int turn = 0; turn < 1 << bits && rank < to * rows; turn++) {
+            // In bit-reversed order, each run is in the middle of a largest gap between earlier
+            // ones.
+            long run = Long.reverse(turn) >>> (Long.SIZE - bits);
+            for (long row = (run * rows) >> bits; row < ((run + 1) * rows) >> bits; row++) {
+                if (contains((rank++ + offset % 1) / rows)) {
+                    drawn.set((int) ((row + (long) offset) % rows));
+                }
             }
         }
-        double expected = ids.isEmpty() ? 0 : 1 + distance(ids, 0, ids.size() - 1) * blockTraces;
-        if (blockTraces < MIN_TRACES
-                || ids.size() - crowded.cardinality()
-                        > MAX_DENSITY * expected + DEVIATIONS * Math.sqrt(expected)) {
-            crowded.set(0, ids.size());
-        }
-        return crowded;
+        return drawn.stream().toArray();
     }
 
-    private static double distance(TraceIds ids, int first, int last) {
-        return fraction(ids.get(last).high() - ids.get(first).high());
+    /** Those of some traces that are in the sample, as if they were a row group. */
+    public TraceIds among(TraceIds ids) {
+        return TraceIds.of(Arrays.stream(rows(ids)).mapToObj(ids::get).toList());
     }
 
     private static double fraction(long unsigned) {

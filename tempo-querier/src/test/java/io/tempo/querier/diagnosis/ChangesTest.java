@@ -132,7 +132,7 @@ class ChangesTest {
     @Test
     void muchMoreTrafficIsAFinding() throws Exception {
         assertThat(findings(usual(30).add(NOW, 300, page(5, 1, 1, 1))))
-                .containsExactly("web | web serve: 31 → 301 requests a minute");
+                .containsExactly("web | web serve: 18 → 182 requests a minute");
     }
 
     @Test
@@ -195,6 +195,77 @@ class ChangesTest {
     void aQueueThatBacksUpIsTheFaultOfItsConsumer() throws Exception {
         assertThat(findings(message(30), message(20_000)))
                 .containsExactly("mailer | mailer serve: 30 ms → 20 s of waiting in the queue");
+    }
+
+    @Test
+    void aLongTraceIsNoChangeOfTrafficButRequestsThatStopAre() throws Exception {
+        assertThat(
+                        findings(
+                                usual(200)
+                                        .add(1, 1, server("job", 1_010_000))
+                                        .add(NOW, 200, page(5, 1, 1, 1))))
+                .isEmpty();
+        assertThat(findings(usual(198)))
+                .containsExactly("web | web serve: 120 → 0 requests a minute");
+    }
+
+    @Test
+    void anotherMixOfRoutesBehindAProxyIsNoFinding() throws Exception {
+        Call list =
+                server("proxy", 1, client("proxy", 1, server("shop", 5).named("GET /a")))
+                        .named("GET");
+        Call item =
+                server("proxy", 1, client("proxy", 1, server("shop", 50).named("GET /b")))
+                        .named("GET");
+        assertThat(
+                        findings(
+                                new SpanSource()
+                                        .add(BEFORE, 80, list)
+                                        .add(BEFORE, 20, item)
+                                        .add(NOW, 20, list)
+                                        .add(NOW, 80, item)))
+                .isEmpty();
+    }
+
+    @Test
+    void aNewErrorComesBeforeTheCallsThatItRemoves() throws Exception {
+        Call before = server("web", 5, client("web", 1), server("b", 10));
+        Call now = server("web", 5, client("web", 1).failing("refused")).ok();
+        assertThat(findings(before, now)).hasSize(2).first().asString().contains("100% failed");
+    }
+
+    @Test
+    void aFindingSaysWhatItsCallsShareAndWhetherTheyAreAlwaysSo() throws Exception {
+        SpanSource source = new SpanSource();
+        for (long second = NOW - 300; second <= NOW; second += 100) {
+            source.add(second, 90, server("stock", 5).with("item", "1"))
+                    .add(second, 10, server("stock", 700).with("item", "7"));
+            source.add(second, 50, server("bank", 5))
+                    .add(second, 50, server("bank", second == NOW ? 900 : 5));
+        }
+        assertThat(
+                        Changes.between(
+                                        source,
+                                        Selection.of("{ duration > 500ms }", NOW, NOW + 99),
+                                        Selection.of("", NOW, NOW + 99),
+                                        false)
+                                .findings())
+                .map(
+                        one ->
+                                one.service()
+                                        + " "
+                                        + one.usual()
+                                        + " "
+                                        + one.shared().stream()
+                                                .map(
+                                                        field ->
+                                                                field.key()
+                                                                        + "="
+                                                                        + field.values()
+                                                                                .getFirst()
+                                                                                .value())
+                                                .toList())
+                .containsExactly("bank false []", "stock true [span.item=7]");
     }
 
     private static Call message(long queuedMillis) {

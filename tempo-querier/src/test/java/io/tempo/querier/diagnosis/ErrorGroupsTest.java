@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.tempo.querier.diagnosis.ErrorReport.Group;
+import io.tempo.querier.diagnosis.SpanSource.Call;
 
 import org.junit.jupiter.api.Test;
 
@@ -108,6 +109,95 @@ class ErrorGroupsTest {
         fail(2, "disk full");
         assertThat(report().failedRequests()).isEqualTo(42);
         assertThat(report().warnings()).singleElement().asString().contains("trace state");
+    }
+
+    @Test
+    void anErrorThatHappenedOnceIsListedAndAFrequentOneIsCountedExactly() throws Exception {
+        source.add(1001, 9000, server("web", 5).failing("busy"));
+        for (int i = 0; i < 10; i++) {
+            source.add(
+                    1001,
+                    1,
+                    server("web", 5, server("rare" + i, 1).failing("lost")).failing("lost"));
+        }
+        ErrorReport report = report();
+        assertThat(report.groups()).map(Group::failed).hasSize(11).containsOnly(9000L, 1L);
+        assertThat(report.groups().getFirst().counts().subList(1, 6)).containsOnly(1500L);
+    }
+
+    @Test
+    void aNewOrGrowingErrorComesFirstEvenIfItIsHandled() throws Exception {
+        Call growing = server("mail", 5).failing("full");
+        source.add(900, 100, server("web", 5).failing("busy"))
+                .add(900, 2, growing)
+                .add(900, 60, server("web", 5));
+        fail(100, "busy");
+        source.add(1000, 40, growing)
+                .add(1000, 20, server("web", 5, client("web", 1).failing("miss")).ok());
+        assertThat(report().groups())
+                .extracting(Group::message, Group::trend)
+                .containsExactly(tuple("full", "growing"), tuple("miss", "new"), tuple("busy", ""));
+    }
+
+    @Test
+    void aCallWhoseCalleeHasNotArrivedIsNoGroupButADeadCalleeIs() throws Exception {
+        long recent = SpanSource.PRESENT - 2;
+        source.add(
+                        recent,
+                        1,
+                        client("web", 1, server("stock", 1).failing("disk full")).failing("500"))
+                .add(recent, 1, client("web", 1).failing("500"))
+                .add(recent, 1, client("web", 1).failing("refused"));
+        ErrorReport report =
+                ErrorGroups.find(source, Selection.of("", recent, recent + 2)).report(1);
+        assertThat(report.groups())
+                .map(Group::message)
+                .containsExactlyInAnyOrder("disk full", "refused");
+        assertThat(report.pendingRequests()).isEqualTo(1);
+    }
+
+    @Test
+    void whoIsHitWeighsEachTraceAndNamesTheRouteBehindAProxy() throws Exception {
+        Call route = server("shop", 1).named("GET /cart").failing("busy");
+        source.add(
+                        1000,
+                        10,
+                        server("proxy", 1, route.with("tenant.id", "large").sampled()).named("GET"))
+                .add(1000, 20, server("proxy", 1, route.with("tenant.id", "small")).named("GET"));
+        ErrorImpact impact =
+                ErrorGroups.find(source, Selection.of("", 1000, 1100))
+                        .impact(report().groups().getFirst().id(), 10)
+                        .orElseThrow();
+        assertThat(impact.text()).startsWith("100 requests, all GET /cart");
+        assertThat(impact.fields().getFirst().values())
+                .extracting(ErrorImpact.Value::value, ErrorImpact.Value::requests)
+                .containsExactly(tuple("large", 80L), tuple("small", 20L));
+    }
+
+    @Test
+    void oneSampledTraceAmongManyIsNoticed() throws Exception {
+        source.add(1001, 5000, server("web", 1)).add(1001, 1, server("ads", 1).sampled());
+        assertThat(SamplingReport.of(source, Selection.of("", 1000, 1100)).withThreshold()).isOne();
+    }
+
+    @Test
+    void quotedInputDoesNotSplitAGroup() throws Exception {
+        fail(1, "invalid integer: \"bench\"");
+        fail(1, "invalid integer: \"chair\"");
+        Group group = report().groups().getFirst();
+        assertThat(group.message()).isEqualTo("invalid integer: <value>");
+        assertThat(
+                        source.search(
+                                        new TraceSource.Search(
+                                                Selection.of(group.query(), 1000, 1100), 9, 1))
+                                .traces())
+                .hasSize(2);
+    }
+
+    @Test
+    void anErrorIsNotListedAtOtherTimesOfItsTrace() throws Exception {
+        source.add(1000, 1, server("web", 500_000, client("web", 1).failing("miss")));
+        assertThat(report().groups()).isEmpty();
     }
 
     @Test

@@ -17,6 +17,11 @@ import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.core.traceql.metrics.MetricsPlan;
+import io.tempo.core.traceql.metrics.MetricsRequest;
+import io.tempo.core.traceql.metrics.PartialSeries;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.frontend.MetricsAnswer;
 import io.tempo.querier.frontend.QueryWork;
 import io.tempo.querier.frontend.SampleAnswer;
 import io.tempo.querier.frontend.SampleExtent;
@@ -24,6 +29,7 @@ import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.TraceColumns;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -31,10 +37,14 @@ import java.util.function.Consumer;
 /** Traces that a test describes, searched by the real engine. */
 final class SpanSource implements TraceSource {
 
+    /** In seconds. */
+    static final long PRESENT = 100_000;
+
     private static final long SECOND = 1_000_000_000;
 
     private final TracesData.Builder spans = TracesData.newBuilder();
     private long ids;
+    private SpanTable table;
 
     /** A span whose children run one after the other, after its self time. */
     record Call(
@@ -102,6 +112,7 @@ final class SpanSource implements TraceSource {
 
     /** Adds traces that are spread evenly over the minute from a second on. */
     SpanSource add(long second, int count, Call root) {
+        table = null;
         for (int i = 0; i < count; i++) {
             add(
                     root,
@@ -143,7 +154,7 @@ final class SpanSource implements TraceSource {
         TopTraces top = new TopTraces(TraceOrder.RANDOM, search.traces(), () -> 0, Long.MAX_VALUE);
         SearchExecutor.of(TraceQl.parseAndValidate(selection.query()))
                 .evaluate(
-                        new SpanTable(TraceColumns.of(spans.build())),
+                        table(),
                         new SearchRequest(
                                 selection.startSeconds() * SECOND,
                                 selection.endSeconds() * SECOND,
@@ -160,9 +171,47 @@ final class SpanSource implements TraceSource {
         return SampleAnswer.of(search(search).traces(), 1, List.of());
     }
 
-    /** No test needs the attributes of an example. */
     @Override
-    public TracesData trace(TraceId id, Selection range) {
-        return TracesData.getDefaultInstance();
+    public synchronized MetricsAnswer metrics(String query, TimeAxis axis, int maxSeries) {
+        MetricsPlan plan =
+                MetricsPlan.of(
+                        TraceQl.parseAndValidate(query),
+                        new MetricsRequest(axis, axis.intervals() == 1, 0, 1 << 30));
+        PartialSeries series = plan.evaluate(table(), new SearchStats(), () -> false);
+        return new MetricsAnswer(
+                axis,
+                plan.finish(series),
+                0,
+                false,
+                List.of(),
+                new QueryWork(1, 1, 0, 0, JobWork.NONE));
+    }
+
+    @Override
+    public Instant now() {
+        return Instant.ofEpochSecond(PRESENT);
+    }
+
+    @Override
+    public synchronized TracesData trace(TraceId id, Selection range) {
+        ByteString wanted = ByteString.copyFrom(id.toBytes());
+        return TracesData.newBuilder()
+                .addAllResourceSpans(
+                        spans.getResourceSpansList().stream()
+                                .filter(
+                                        one ->
+                                                one.getScopeSpans(0)
+                                                        .getSpans(0)
+                                                        .getTraceId()
+                                                        .equals(wanted))
+                                .toList())
+                .build();
+    }
+
+    private SpanTable table() {
+        if (table == null) {
+            table = new SpanTable(TraceColumns.of(spans.build()));
+        }
+        return table;
     }
 }

@@ -99,7 +99,7 @@ final class QueryFrontendTest {
                         SampleAnswer sample =
                                 kit.frontend.sample(
                                         FrontendKit.query(), FrontendKit.search(all, 1000),
-                                        new SampleExtent(0, share, true, 0));
+                                        new SampleExtent(0, share, 0));
                         assertThat(sample.dataShare()).isEqualTo(share);
                         assertThat((double) sample.traces().size() / FrontendKit.TRACES)
                                 .isBetween(share - 0.2, share + 0.2);

@@ -288,7 +288,7 @@ final class WholeTraceProperties {
             throws InterruptedException {
         return server
                 .frontend
-                .sample(FrontendKit.query(), task, new SampleExtent(0, 1, true, 0))
+                .sample(FrontendKit.query(), task, new SampleExtent(0, 1, 0))
                 .traces()
                 .stream()
                 .map(drawn -> shown(drawn.trace()))

@@ -25,6 +25,7 @@ class SampleRangeTest {
                     case "random" -> random.nextLong();
                     case "positive" -> random.nextLong() >>> 1;
                     case "time" -> (1_800_000_000L + number / 10) << 32 | random.nextInt(1 << 30);
+                    case "thinned" -> random.nextLong() / 10;
                     default -> 0;
                 };
         return new TraceId(high, number);
@@ -37,7 +38,8 @@ class SampleRangeTest {
         "time, time",
         "short, short",
         "random, time",
-        "random, short"
+        "random, short",
+        "random, thinned"
     })
     void eachSenderAndEachTimeHasItsShare(String even, String odd) {
         TraceIds ids =
@@ -46,24 +48,40 @@ class SampleRangeTest {
                                 .mapToObj(n -> id(n % 2 == 0 ? even : odd, n))
                                 .toList());
         int[] counts = new int[4];
-        for (int row : TENTH.rows(ids, TRACES)) {
+        for (int row : TENTH.rows(ids)) {
             int number = (int) ids.get(row).low();
             counts[number % 2 + (number < TRACES / 2 ? 0 : 2)]++;
         }
 
         assertThat(Arrays.stream(counts)).allMatch(count -> Math.abs(count - TRACES / 40) < 120);
-        assertThat(new SampleRange(0.1, 1).rows(ids, TRACES))
-                .hasSize(TRACES - Arrays.stream(counts).sum());
+        assertThat(new SampleRange(0.1, 1).rows(ids)).hasSize(TRACES - Arrays.stream(counts).sum());
     }
 
     @Test
-    void randomIdsGiveNeighbouringRows() {
+    void aSampleIsRunsOfNeighbouringRows() {
         int[] rows =
                 TENTH.rows(
                         TraceIds.of(
-                                IntStream.range(0, TRACES).mapToObj(n -> id("random", n)).toList()),
-                        TRACES);
+                                IntStream.range(0, TRACES)
+                                        .mapToObj(n -> id("random", n))
+                                        .toList()));
+        assertThat(IntStream.range(1, rows.length).filter(i -> rows[i] != rows[i - 1] + 1).count())
+                .isLessThan(rows.length / 32);
+    }
 
-        assertThat(rows[rows.length - 1] - rows[0] + 1).isEqualTo(rows.length);
+    @Test
+    void eachRowOfASmallBlockHasTheSameChance() {
+        int[] drawn = new int[7];
+        for (int block = 0; block < 5000; block++) {
+            for (int row :
+                    TENTH.rows(
+                            TraceIds.of(
+                                    IntStream.range(0, drawn.length)
+                                            .mapToObj(n -> id("time", n))
+                                            .toList()))) {
+                drawn[row]++;
+            }
+        }
+        assertThat(Arrays.stream(drawn)).allMatch(count -> Math.abs(count - 500) < 75);
     }
 }

@@ -59,8 +59,14 @@ public final class Conventions {
     public static final List<String> PATH = List.of("url.path", "http.path", "http.target");
     public static final List<String> STATEMENT =
             List.of("db.query.text", "db.statement", "sql.query", "jdbc.query[0]");
-    public static final List<String> GRAPHQL_OPERATION =
-            List.of("graphql.operation.type", "graphql.operation");
+
+    /** Marks of the operations of GraphQL and JSON-RPC, which send their errors with HTTP 200. */
+    public static final List<String> BODY_OPERATION =
+            List.of(
+                    "graphql.operation.type",
+                    "graphql.operation",
+                    "mcp.method.name",
+                    "rpc.jsonrpc.version");
 
     /** By number, as in grpc/doc/statuscodes.md. */
     private static final List<String> GRPC_CODES =

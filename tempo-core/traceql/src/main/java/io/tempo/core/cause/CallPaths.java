@@ -1,5 +1,6 @@
 package io.tempo.core.cause;
 
+import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.traceql.SpanKind;
 
@@ -7,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -23,6 +25,7 @@ final class CallPaths {
     private final SpanTree tree;
     private final SpanTexts texts;
     private final Cause cause;
+    private final int requestName;
     private final List<TraceCall.Builder> calls = new ArrayList<>();
     private final Map<Path, Integer> numbers = new HashMap<>();
 
@@ -36,6 +39,7 @@ final class CallPaths {
         this.tree = tree;
         this.texts = texts;
         this.cause = cause;
+        this.requestName = RequestName.spanBelowRoot(tree, texts);
     }
 
     static List<TraceCall> of(SpanTree tree, SpanTexts texts, Cause cause) {
@@ -50,6 +54,32 @@ final class CallPaths {
             }
         }
         return paths.calls.stream().map(TraceCall.Builder::build).toList();
+    }
+
+    /** Only the numbers of the failed spans, by service and name. */
+    static List<TraceCall> failedOperations(SpanTree tree, SpanTexts texts) {
+        Map<List<String>, TraceCall.Builder> calls = new LinkedHashMap<>();
+        for (int span : tree.spans()) {
+            if (tree.hasFailed(span) && calls.size() < TraceDetails.MAX_CALLS) {
+                count(
+                        tree,
+                        span,
+                        calls.computeIfAbsent(
+                                List.of(texts.service(span), texts.name(span)),
+                                key ->
+                                        TraceCall.newBuilder()
+                                                .setServiceName(key.getFirst())
+                                                .setName(key.getLast())));
+            }
+        }
+        return calls.values().stream().map(TraceCall.Builder::build).toList();
+    }
+
+    private static TraceCall.Builder count(SpanTree tree, int span, TraceCall.Builder call) {
+        return call.setCount(call.getCount() + 1)
+                .setFailed(call.getFailed() + (tree.hasFailed(span) ? 1 : 0))
+                .setRefused(
+                        call.getRefused() + (tree.outcome(span) == SpanOutcome.REFUSED ? 1 : 0));
     }
 
     private static void enqueue(int[] siblings, int parent, Queue<Pending> pending) {
@@ -80,16 +110,16 @@ final class CallPaths {
                             .setName(path.name())
                             .setPeer(path.peer())
                             .setCallee(path.callee())
+                            .setNamesRequest(span == requestName)
                             .setSpanID(tree.id(span))
                             .setOffsetNanos(tree.start(span) - tree.start(tree.roots()[0])));
             numbers.put(path, calls.size());
         }
         int number = numbers.get(path);
         TraceCall.Builder call = calls.get(number - 1);
-        call.setCount(call.getCount() + 1)
+        count(tree, span, call)
                 .setTotalNanos(call.getTotalNanos() + tree.duration(span))
-                .setSelfNanos(call.getSelfNanos() + selfNanos(span, awaited(span, next)))
-                .setFailed(call.getFailed() + (tree.hasFailed(span) ? 1 : 0));
+                .setSelfNanos(call.getSelfNanos() + selfNanos(span, awaited(span, next)));
         int producer = tree.parent(span);
         if (tree.is(span, SpanKind.CONSUMER)
                 && producer != SpanTree.NONE

@@ -5,6 +5,7 @@ import static io.tempo.core.cause.SpanTree.NONE;
 import io.tempo.core.cause.Propagation.Failure;
 import io.tempo.core.traceql.SpanKind;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -13,6 +14,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Finds the {@link Outcome} of a request, and the span that made it fail. A request failed if an
@@ -20,6 +22,15 @@ import java.util.Set;
  * span in which an error began is an <em>origin</em>; the cause is one of these.
  */
 final class Cause {
+
+    /** A response that is streamed has its status before its errors. */
+    private static final Pattern STREAM = Pattern.compile("(?<![a-zA-Z])stream|Stream");
+
+    /** Bounds the work for a deep trace with many errors. */
+    private static final int MAX_DEPTH = 200;
+
+    /** Work that ends in this last part of a call that timed out has noticed the deadline. */
+    private static final int DEADLINE_PART = 20;
 
     private final SpanTree tree;
     private final SpanTexts texts;
@@ -32,19 +43,23 @@ final class Cause {
     private Outcome outcome = Outcome.NO_ERRORS;
     private int cause = NONE;
 
+    /** Null if no span has failed. */
+    private final Propagation propagation;
+
     Cause(SpanTree tree, SpanTexts texts) {
         this.tree = tree;
         this.texts = texts;
-        if (Arrays.stream(tree.spans()).noneMatch(tree::hasFailed)) {
+        if (tree.roots().length == 0 || Arrays.stream(tree.spans()).noneMatch(tree::hasFailed)) {
+            propagation = null;
             return;
         }
-        Propagation propagation = new Propagation(tree, texts);
+        propagation = new Propagation(tree, texts);
         Arrays.stream(tree.spans()).filter(propagation::isOrigin).forEach(origins::add);
         findTimeouts();
         outcome = Outcome.HANDLED;
-        judgeRoot(propagation);
+        judgeRoot();
         if (cause == NONE) {
-            judgeBackgroundWork(propagation);
+            judgeBackgroundWork();
         }
     }
 
@@ -52,7 +67,7 @@ final class Cause {
         return outcome;
     }
 
-    /** The cause; {@link SpanTree#NONE} unless the request failed or was refused. */
+    /** The cause; {@link SpanTree#NONE} unless the request failed, was refused or was cancelled. */
     int span() {
         return cause;
     }
@@ -72,29 +87,76 @@ final class Cause {
         return awaited.getOrDefault(origin, NONE);
     }
 
-    private void judgeRoot(Propagation propagation) {
+    /** The errors of the spans that passed on the error of an origin, the nearest first. */
+    List<SpanError> above(int origin) {
+        List<SpanError> errors = new ArrayList<>();
+        int span = tree.parent(origin);
+        for (int depth = 0; span != NONE && depth < MAX_DEPTH; depth++, span = tree.parent(span)) {
+            if (tree.hasFailed(span)) {
+                propagation
+                        .failureOf(span)
+                        .filter(failure -> failure.origin().span() == origin)
+                        .ifPresent(failure -> errors.add(failure.error()));
+            }
+        }
+        return errors;
+    }
+
+    private void judgeRoot() {
         List<Failure> failed = propagation.notRetried(tree.roots());
         if (!failed.isEmpty()) {
-            judge(failed.getFirst(), propagation);
+            judge(failed.getFirst());
             return;
         }
-        int root = tree.roots()[0];
-        Response response = Response.of(texts, root);
-        if (tree.roots().length == 1 && response.isBad()) {
-            outcome = response == Response.REFUSAL ? Outcome.REFUSED : Outcome.FAILED;
-            cause = root;
-            origins.add(root);
+        // A proxy only hands on the response of its one call.
+        for (int[] tops = tree.roots();
+                tops.length == 1 && !tree.is(tops[0], SpanKind.PRODUCER);
+                tops = propagation.callsOf(tops[0])) {
+            List<Failure> open = propagation.notRecovered(tops[0]);
+            if (!open.isEmpty()) {
+                judgeSuccess(tops[0], open.getFirst());
+                return;
+            }
+        }
+    }
+
+    /**
+     * A successful response proves that a failed call was handled. It proves nothing if the error
+     * also left an operation of the service itself, or if errors travel in the body.
+     */
+    private void judgeSuccess(int responder, Failure failure) {
+        Failure top = failure;
+        boolean inBody = texts.answersInBody(responder);
+        while (!tree.hasFailed(top.span())) {
+            inBody |= texts.answersInBody(top.span());
+            top = top.suspects().getFirst();
+        }
+        int span = top.span();
+        if (tree.isOutgoing(span) || tree.is(span, SpanKind.CONSUMER)) {
+            return;
+        }
+        if (top.error().isCancellation()
+                && !tree.beganAfter(span, responder)
+                && tree.end(responder) - tree.end(span)
+                        <= tree.duration(responder) / DEADLINE_PART) {
+            blame(top, Outcome.CANCELLED, true);
+        } else if (texts.answersInBody(span)
+                || texts.answersInBody(tree.parent(span))
+                || STREAM.matcher(texts.name(span)).find()) {
+            blame(top, Outcome.FAILED, !texts.answersInBody(span));
+        } else if (inBody || tree.is(span, SpanKind.INTERNAL)) {
+            outcome = Outcome.UNDECIDED;
         }
     }
 
     /** The root's response says nothing about consumers, or about work that began after it. */
-    private void judgeBackgroundWork(Propagation propagation) {
+    private void judgeBackgroundWork() {
         int root = tree.roots()[0];
         for (int parent : tree.spans()) {
             for (Failure failure : propagation.notRetried(tree.children(parent))) {
                 int span = failure.span();
                 if (cause == NONE && tree.is(span, SpanKind.CONSUMER)) {
-                    judge(failure, propagation);
+                    judge(failure);
                 } else if (cause == NONE
                         && tree.is(root, SpanKind.SERVER)
                         && tree.start(parent) < tree.end(root)
@@ -107,11 +169,10 @@ final class Cause {
     }
 
     /** Decides on an error that reached a root or a consumer. */
-    private void judge(Failure entry, Propagation propagation) {
+    private void judge(Failure entry) {
         int span = entry.span();
-        boolean admitted = propagation.admitsFailure(span);
-        boolean refused =
-                admitted ? Response.of(texts, span) == Response.REFUSAL : entry.error().isRefusal();
+        boolean admitted = tree.hasFailed(span);
+        boolean refused = entry.error().isRefusal();
         // A span that ended before its call, as a click does, cannot have handled the error.
         boolean mayHaveHandled =
                 !admitted && tree.end(span) >= tree.end(entry.suspects().getFirst().span());
@@ -119,15 +180,21 @@ final class Cause {
             outcome = Outcome.UNDECIDED;
             return;
         }
-        outcome = refused ? Outcome.REFUSED : Outcome.FAILED;
+        Outcome verdict =
+                switch (tree.outcome(entry.error().span())) {
+                    case REFUSED -> Outcome.REFUSED;
+                    case CANCELLED -> Outcome.CANCELLED;
+                    case FAILED, OK -> Outcome.FAILED;
+                };
+        blame(entry, verdict, mayHaveHandled);
+    }
+
+    private void blame(Failure entry, Outcome verdict, boolean isGuess) {
+        outcome = verdict;
         cause = entry.origin().span();
         judgeOtherSuspects(entry);
-        if (refused) {
-            origins.remove(cause);
-            cause = refuser(cause);
-        }
         origins.add(cause);
-        if (entry.uncertain() || mayHaveHandled) {
+        if (entry.uncertain() || isGuess) {
             uncertain.add(cause);
         }
     }
@@ -138,26 +205,14 @@ final class Cause {
     private void judgeOtherSuspects(Failure entry) {
         for (Failure step = entry; !step.suspects().isEmpty(); step = step.suspects().getFirst()) {
             for (Failure other : step.suspects().subList(1, step.suspects().size())) {
-                if (other.error().isCancellation()) {
+                if (other.error().isCancellation()
+                        || propagation.echoes(other, step.suspects().getFirst())) {
                     origins.remove(other.origin().span());
                 } else {
                     uncertain.add(other.origin().span());
                 }
             }
         }
-    }
-
-    /**
-     * By convention a refusal is an error only in the client's span, but the server decided on it.
-     */
-    private int refuser(int call) {
-        return Arrays.stream(tree.children(call))
-                .filter(
-                        child ->
-                                tree.is(child, SpanKind.SERVER)
-                                        && Response.of(texts, child) == Response.REFUSAL)
-                .findFirst()
-                .orElse(call);
     }
 
     /** Errors of the work that a time-out abandoned are its consequences, and no origins. */
@@ -171,7 +226,10 @@ final class Cause {
             SpanError error = SpanError.of(tree, texts, origin);
             if (error.isTimeout() || error.isUnansweredCall() || lacksClientSpan(origin)) {
                 examined.addAll(tree.downFrom(origin));
-                Set<Integer> running = runningAtEndOf(origin);
+                Set<Integer> running =
+                        runningAtEndOf(
+                                origin,
+                                error.isTimeout() ? tree.duration(origin) / DEADLINE_PART : 0);
                 origins.removeAll(running);
                 running.stream()
                         .filter(
@@ -194,8 +252,8 @@ final class Cause {
                         .anyMatch(child -> tree.is(child, SpanKind.SERVER));
     }
 
-    /** The spans below one that had not ended when it did, or were cancelled. */
-    private Set<Integer> runningAtEndOf(int origin) {
+    /** The spans below one that had not ended shortly before it did, or were cancelled. */
+    private Set<Integer> runningAtEndOf(int origin, long slackNanos) {
         Set<Integer> running = new LinkedHashSet<>();
         Set<Integer> detached = new HashSet<>();
         for (int child : tree.children(origin)) {
@@ -208,7 +266,13 @@ final class Cause {
             for (int span : tree.downFrom(child)) {
                 if (tree.is(span, SpanKind.CONSUMER) || detached.contains(tree.parent(span))) {
                     detached.add(span);
-                } else if (tree.start(span) < end && (tree.end(span) > end || wasCancelled(span))) {
+                } else if (tree.start(span) < end
+                        && (tree.end(span)
+                                        > end
+                                                - Math.min(
+                                                        slackNanos,
+                                                        tree.duration(span) / DEADLINE_PART)
+                                || wasCancelled(span))) {
                     running.add(span);
                 }
             }

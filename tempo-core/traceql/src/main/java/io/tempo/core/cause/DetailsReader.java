@@ -13,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** Computes the {@link TraceDetails} of traces of one table. Not thread-safe. */
@@ -30,15 +29,10 @@ public final class DetailsReader {
                     new TableColumn.AttributeKeys(AttributeScope.SPAN),
                     new TableColumn.AttributeKeys(AttributeScope.EVENT),
                     new TableColumn.Attribute(
-                            AttributeScope.RESOURCE, TraceTable.SERVICE_NAME, true),
-                    new TableColumn.Attribute(
-                            AttributeScope.SPAN, "http.response.status_code", true),
-                    new TableColumn.Attribute(AttributeScope.SPAN, "http.status_code", true));
+                            AttributeScope.RESOURCE, TraceTable.SERVICE_NAME, true));
 
     private static final int MAX_ERRORS_SHOWN = 10;
     private static final int MAX_ERRORS_GROUPED = 50;
-    private static final Pattern ONLY_METHOD =
-            Pattern.compile("(?i)(HTTP )?(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)|HTTP");
 
     private final TraceTable table;
     private final DetailsHint hint;
@@ -93,11 +87,21 @@ public final class DetailsReader {
                 List.copyOf(others.values()),
                 count,
                 texts.httpStatus(tree.roots()[0]),
-                hint == DetailsHint.CALLS ? CallPaths.of(tree, texts, cause) : List.of());
+                switch (hint) {
+                    case CALLS -> CallPaths.of(tree, texts, cause);
+                    case ERRORS -> CallPaths.failedOperations(tree, texts);
+                    case CAUSE, SAMPLING -> List.of();
+                });
     }
 
     private static void add(TraceCause error, Map<TraceCause, TraceCause> errors, int max) {
-        TraceCause key = error.toBuilder().clearSpanID().clearStartTimeUnixNano().build();
+        TraceCause key =
+                error.toBuilder()
+                        .clearSpanID()
+                        .clearStartTimeUnixNano()
+                        .clearEndTimeUnixNano()
+                        .clearChain()
+                        .build();
         TraceCause first = errors.get(key);
         if (first != null) {
             errors.put(key, first.toBuilder().setCount(Math.max(1, first.getCount()) + 1).build());
@@ -107,8 +111,22 @@ public final class DetailsReader {
     }
 
     private TraceCause describe(SpanTree tree, Cause cause, int span) {
-        TraceCause.Builder error =
-                SpanError.of(tree, texts, span).toProto(hint == DetailsHint.ERRORS);
+        SpanError own = SpanError.of(tree, texts, span);
+        TraceCause.Builder error = own.toProto(hint == DetailsHint.ERRORS);
+        List<SpanError> above = cause.above(span);
+        if (!own.hasText()) {
+            String code = error.getMessage().isEmpty() ? "" : error.getMessage() + ": ";
+            ErrorChain.reasonFor(own, above, texts)
+                    .ifPresent(reason -> error.setMessage(SpanError.cut(code + reason)));
+        }
+        if (hint == DetailsHint.ERRORS) {
+            above.stream()
+                    .filter(call -> tree.isOutgoing(call.span()))
+                    .limit(MAX_ERRORS_SHOWN)
+                    .forEach(call -> error.addChain(call.toProto(true).clearFilter()));
+        } else if (hint == DetailsHint.CAUSE && span == cause.span()) {
+            error.addAllChain(ErrorChain.of(tree, texts, span));
+        }
         int awaited = cause.awaitedBy(span);
         if (awaited != SpanTree.NONE) {
             error.setWaitingFor((texts.service(awaited) + " " + texts.name(awaited)).strip());
@@ -135,11 +153,22 @@ public final class DetailsReader {
         if (!tree.hasRoot()) {
             request.setServiceName(texts.service(top)).setName(texts.name(top));
         }
-        if (hint == DetailsHint.CAUSE && ONLY_METHOD.matcher(texts.name(top)).matches()) {
+        if (hint == DetailsHint.CAUSE && RequestName.saysNothing(texts.name(top))) {
             texts.readAhead();
             request.setPath(SpanError.cut(texts.path(top)));
         }
-        double count = texts.adjustedCount(top);
+        int named = RequestName.spanBelowRoot(tree, texts);
+        if (named != SpanTree.NONE) {
+            request.setOperation(texts.name(named)).setOperationServiceName(texts.service(named));
+        }
+        request.setIncomplete(hint != DetailsHint.CAUSE && !tree.isComplete());
+        // Thresholds belong to spans, and a trace shows an error if any failed span was kept.
+        double count =
+                Arrays.stream(tree.spans())
+                        .filter(span -> hint == DetailsHint.ERRORS && tree.hasFailed(span))
+                        .mapToDouble(texts::adjustedCount)
+                        .min()
+                        .orElseGet(() -> texts.adjustedCount(top));
         return request.setAdjustedCount(count > 1 ? count : 0).build();
     }
 }

@@ -5,12 +5,14 @@ import java.util.Locale;
 
 /** How the request of a trace ended. */
 public enum Outcome {
-    /** No span has the status error. */
+    /** The outcome of every span is ok. */
     NO_ERRORS,
     /** The request failed. It has a cause. */
     FAILED,
     /** The request was answered with HTTP 4xx or a gRPC code of that meaning. It has a cause. */
     REFUSED,
+    /** The caller stopped waiting. The cause is the span at which the work was broken off. */
+    CANCELLED,
     /** The request went well despite its errors. */
     HANDLED,
     /** The trace does not say whether its errors did harm. */

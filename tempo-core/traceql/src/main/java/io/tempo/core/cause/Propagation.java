@@ -11,17 +11,20 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Follows the errors of a trace upwards: decides for each span whether it passes on the error of a
  * child.
  *
- * <p>A span <em>admits</em> a failure by the status error or by its response. Frameworks also put
- * spans around code that catches or returns an error; these have neither, and are looked through.
- * The error of a child was handled if the same call succeeded later, or if the span
+ * <p>A span <em>admits</em> a failure by its outcome. Frameworks also put spans around code that
+ * catches or returns an error; these admit none, and are looked through. The error of a child was
+ * handled if the same call succeeded later, or if the span
  *
  * <ul>
  *   <li>reports success;
@@ -29,6 +32,8 @@ import java.util.regex.Pattern;
  *   <li>went on to a call that succeeded, and admits no failure or has a message of its own; after
  *       a refusal, any further call is enough.
  * </ul>
+ *
+ * <p>Going on is no recovery if a span above then fails without a reason of its own.
  */
 final class Propagation {
 
@@ -36,9 +41,22 @@ final class Propagation {
     private static final Pattern CLEANUP =
             Pattern.compile("(?i)rollback|\\b(abort|close|release|unlock)\\b");
 
+    /** How a consumer tells its queue what became of a message. */
+    private static final Pattern SETTLEMENT =
+            Pattern.compile(
+                    "(?i)\\b(n?ack|settle|fail|reject|abandon|delay|retry|requeue|dlq|dead.?letter)\\b");
+
+    /** Parallel calls that end within this time have failed together. */
+    private static final long TOGETHER_NANOS = 5_000_000;
+
     private final SpanTree tree;
     private final SpanTexts texts;
     private final Map<Integer, Failure> failures = new HashMap<>();
+
+    /**
+     * For spans that report neither success nor failure, the last error after which they went on.
+     */
+    private final Map<Integer, Failure> passedOver = new HashMap<>();
 
     /** The spans that call another process, or have such a span below them. */
     private final Set<Integer> calling = new HashSet<>();
@@ -46,7 +64,7 @@ final class Propagation {
     /**
      * An error as it leaves a span.
      *
-     * @param error of the nearest span with the status error, from this one down
+     * @param error of the nearest failed span, from this one down
      * @param origin the error of the span in which it began
      * @param suspects the failures of children that were not handled, the blamed one first; none in
      *     the origin
@@ -59,7 +77,7 @@ final class Propagation {
             List<Failure> suspects,
             boolean uncertain) {}
 
-    private record Call(String service, String name, String peer, String path) {}
+    private record Call(String service, String name, String peer, String path, String statement) {}
 
     Propagation(SpanTree tree, SpanTexts texts) {
         this.tree = tree;
@@ -77,15 +95,54 @@ final class Propagation {
         return failures.containsKey(span) && failures.get(span).suspects().isEmpty();
     }
 
+    /** The error that leaves a span. */
+    Optional<Failure> failureOf(int span) {
+        return Optional.ofNullable(failures.get(span));
+    }
+
+    /** The children of a span that call another process, or have such a span below them. */
+    int[] callsOf(int span) {
+        return Arrays.stream(tree.children(span)).filter(calling::contains).toArray();
+    }
+
+    /** The failures of children after which a span made no call that succeeded. */
+    List<Failure> notRecovered(int span) {
+        int lastCall = lastCall(span, child -> !failures.containsKey(child));
+        return notRetried(tree.children(span)).stream()
+                .filter(child -> !wentOn(child, lastCall))
+                .toList();
+    }
+
     private boolean isCalling(int span) {
         return (tree.isOutgoing(span) || tree.is(span, SpanKind.UNSPECIFIED))
-                ? !CLEANUP.matcher(texts.name(span)).find()
-                : Arrays.stream(tree.children(span)).anyMatch(calling::contains);
+                ? !isCleanup(span)
+                : callsOf(span).length > 0 && !isSettlement(span);
+    }
+
+    private boolean isCleanup(int span) {
+        return CLEANUP.matcher(texts.name(span)).find()
+                || CLEANUP.matcher(texts.statement(span)).lookingAt()
+                || isSettlement(span);
+    }
+
+    private boolean isSettlement(int span) {
+        int parent = tree.parent(span);
+        return parent != NONE
+                && tree.is(parent, SpanKind.CONSUMER)
+                && SETTLEMENT.matcher(texts.name(span)).find();
     }
 
     private void examine(int span) {
         List<Failure> suspects = notRetried(tree.children(span));
-        if (!tree.hasFailed(span) && (suspects.isEmpty() || reportsSuccess(span))) {
+        Optional<Failure> earlier =
+                Stream.concat(
+                                suspects.stream().filter(child -> !child.error().isRefusal()),
+                                Arrays.stream(tree.children(span))
+                                        .mapToObj(passedOver::get)
+                                        .filter(Objects::nonNull))
+                        .max(Comparator.comparingLong(child -> tree.end(child.span())));
+        if (!tree.hasFailed(span)
+                && ((suspects.isEmpty() && earlier.isEmpty()) || reportsSuccess(span))) {
             return;
         }
         SpanError own = SpanError.of(tree, texts, span);
@@ -96,33 +153,50 @@ final class Propagation {
                         wasHandled(child, own, child.error().isRefusal() ? lastAttempt : lastCall));
         if (!suspects.isEmpty() && !gaveUpOn(suspects.getFirst(), own)) {
             Failure blamed = suspects.getFirst();
-            boolean isGuess =
-                    !repeats(own, blamed)
-                            && (wentOn(blamed, lastCall)
-                                    || (own.hasException() && !admitsFailure(blamed.span())));
-            failures.put(
-                    span,
-                    new Failure(
-                            span,
-                            tree.hasFailed(span) ? own : blamed.error(),
-                            blamed.origin(),
-                            suspects,
-                            blamed.uncertain() || isGuess));
-        } else if (tree.hasFailed(span) && !onlySendsResponse(own)) {
+            passOn(
+                    own,
+                    suspects,
+                    wentOn(blamed, lastCall)
+                            || (own.hasException() && !tree.hasFailed(blamed.span())));
+        } else if (!tree.hasFailed(span)) {
+            earlier.ifPresent(child -> passedOver.put(span, child));
+        } else if (suspects.isEmpty()
+                && earlier.filter(child -> !hasReason(own) || repeats(own, child)).isPresent()) {
+            passOn(own, List.of(earlier.orElseThrow()), true);
+        } else if (!onlySendsResponse(own)) {
             failures.put(span, new Failure(span, own, own, List.of(), false));
         }
     }
 
-    /** Whether a span has the status error, or a response that is no success. */
-    boolean admitsFailure(int span) {
-        return tree.hasFailed(span) || Response.of(texts, span).isBad();
+    private void passOn(SpanError own, List<Failure> suspects, boolean isGuess) {
+        int span = own.span();
+        Failure blamed = suspects.getFirst();
+        failures.put(
+                span,
+                new Failure(
+                        span,
+                        tree.hasFailed(span) ? own : blamed.error(),
+                        blamed.origin(),
+                        suspects,
+                        blamed.uncertain() || (isGuess && !repeats(own, blamed))));
     }
 
-    /** For a span without the status error. */
+    private boolean hasReason(SpanError error) {
+        return error.hasException()
+                || hasOwnMessage(error)
+                || error.isRefusal()
+                || error.isTimeout();
+    }
+
+    /** Beside an HTTP status, a message is mostly its reason phrase. */
+    private boolean hasOwnMessage(SpanError error) {
+        return error.hasText() && texts.httpStatus(error.span()) == 0;
+    }
+
+    /** For a span that has not failed. */
     private boolean reportsSuccess(int span) {
-        Response response = Response.of(texts, span);
-        if (response != Response.NONE) {
-            return response == Response.OK;
+        if (texts.hasResponse(span)) {
+            return true;
         }
         int parent = tree.parent(span);
         if (tree.is(span, SpanKind.SERVER) && parent != NONE) {
@@ -133,12 +207,16 @@ final class Propagation {
                     || ofCaller.hasText()
                     || ofCaller.isRefusal();
         }
-        return tree.isOk(span) || tree.isOutgoing(span);
+        // A call around other calls, such as a connection around its queries, has no result.
+        return tree.isOk(span)
+                || tree.is(span, SpanKind.PRODUCER)
+                || (tree.is(span, SpanKind.CLIENT)
+                        && Arrays.stream(tree.children(span)).noneMatch(tree::isOutgoing));
     }
 
     private boolean wasHandled(Failure child, SpanError own, int lastCall) {
         int span = own.span();
-        if (!admitsFailure(span)) {
+        if (!tree.hasFailed(span)) {
             return wentOn(child, lastCall);
         }
         if (repeats(own, child)) {
@@ -147,11 +225,9 @@ final class Propagation {
         if (own.hasException()) {
             int[] children = tree.children(span);
             int last = children[children.length - 1];
-            return wentOn(child, CLEANUP.matcher(texts.name(last)).find() ? lastCall : last);
+            return wentOn(child, isCleanup(last) ? lastCall : last);
         }
-        // Beside an HTTP status, a message is mostly its reason phrase.
-        boolean hasOwnMessage = own.hasText() && texts.httpStatus(span) == 0;
-        return wentOn(child, lastCall) && (hasOwnMessage || child.error().isRefusal());
+        return wentOn(child, lastCall) && (hasOwnMessage(own) || child.error().isRefusal());
     }
 
     private static boolean repeats(SpanError own, Failure child) {
@@ -170,10 +246,21 @@ final class Propagation {
 
     /** Whether a child failed only after the span had timed out, or because it had. */
     private boolean gaveUpOn(Failure child, SpanError own) {
-        return own.isTimeout()
-                && (child.origin().isCancellation()
-                        || (own.isUnansweredCall()
-                                && tree.duration(child.span()) > tree.duration(own.span())));
+        if (!own.isTimeout()) {
+            return false;
+        }
+        SpanError origin = child.origin();
+        // A callee that notices the deadline may end a little before its caller does.
+        boolean onlyNoticed =
+                origin.span() == child.span()
+                        && tree.is(child.span(), SpanKind.SERVER)
+                        && (!origin.hasText()
+                                || (origin.isTimeout()
+                                        && !texts.grpcStatus(child.span()).isEmpty()));
+        return origin.isCancellation()
+                || (own.isUnansweredCall()
+                        && (onlyNoticed
+                                || tree.duration(child.span()) > tree.duration(own.span())));
     }
 
     /** ASGI has a span for sending the response, which repeats the status of its parent. */
@@ -191,7 +278,8 @@ final class Propagation {
 
     /**
      * The failures of siblings, without those whose call succeeded later. The most likely cause is
-     * first: one that was not cancelled, that is admitted, and that ended last.
+     * first: one that was not cancelled, that is admitted, and that ended last, or else the one
+     * that brought it down.
      */
     List<Failure> notRetried(int[] siblings) {
         List<Failure> failed = new ArrayList<>();
@@ -206,7 +294,8 @@ final class Propagation {
                             texts.service(span),
                             texts.name(span),
                             texts.peer(span),
-                            texts.path(span));
+                            texts.path(span),
+                            texts.statement(span));
             Integer success = lastSuccess.get(call);
             if (!failures.containsKey(span)) {
                 lastSuccess.putIfAbsent(call, span);
@@ -216,9 +305,39 @@ final class Propagation {
         }
         failed.sort(
                 Comparator.comparing((Failure one) -> one.error().isCancellation())
-                        .thenComparing(one -> !admitsFailure(one.span()))
+                        .thenComparing(one -> !tree.hasFailed(one.span()))
                         .thenComparingLong(one -> -tree.end(one.span())));
+        int first = 0;
+        for (int i = 1; i < failed.size(); i++) {
+            if (broughtDown(failed.get(i), failed.get(first))) {
+                first = i;
+            }
+        }
+        if (first > 0) {
+            failed.addFirst(failed.remove(first));
+        }
         return failed;
+    }
+
+    /** Whether the failure of a call explains that of a parallel one, which did not end sooner. */
+    private boolean broughtDown(Failure first, Failure other) {
+        return tree.hasFailed(first.span())
+                && !first.error().isCancellation()
+                && !tree.beganAfter(other.span(), first.span())
+                && tree.isOutgoing(first.span()) == tree.isOutgoing(other.span())
+                && (echoes(other, first)
+                        || (!echoes(first, other)
+                                && !first.error().isRefusal()
+                                && tree.end(other.span()) - tree.end(first.span())
+                                        <= TOGETHER_NANOS));
+    }
+
+    /** Whether a span failed with the text of a sibling that ran at the same time. */
+    boolean echoes(Failure one, Failure sibling) {
+        return !tree.beganAfter(one.span(), sibling.span())
+                && !tree.beganAfter(sibling.span(), one.span())
+                && sibling.error().hasText()
+                && one.error().repeats(sibling.error());
     }
 
     /** Different middleware often has the same name, so it must make a call to count. */

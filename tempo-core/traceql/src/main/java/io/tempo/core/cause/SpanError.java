@@ -3,6 +3,8 @@ package io.tempo.core.cause;
 import com.google.common.base.Ascii;
 
 import io.tempo.core.cause.SpanTexts.Value;
+import io.tempo.core.model.Conventions;
+import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;
 
@@ -17,7 +19,10 @@ final class SpanError {
 
     private static final int MAX_MESSAGE_LENGTH = 500;
 
-    private static final Pattern CANCELLATION = Pattern.compile("(?i)cancel(l?ed|lation)");
+    private static final Pattern CANCELLATION =
+            Pattern.compile(
+                    "(?i)cancel(l?ed|lation)|AbortError|(operation|request) (was )?aborted");
+    private static final Pattern CLASS_NAME = Pattern.compile("[\\w.$:\\\\]*(Exception|Error)");
     private static final Pattern TIMEOUT =
             Pattern.compile("(?i)time(d ?| |-)?out|deadline|^(504|408)$");
 
@@ -28,8 +33,9 @@ final class SpanError {
     private Value message = Value.ABSENT;
     private Value codeField = Value.ABSENT;
     private String code = "";
+    private boolean hasException;
 
-    /** "HTTP ", "gRPC ", or "" for the code of another protocol. */
+    /** What a message has before the code, such as "HTTP ". */
     private String protocol = "";
 
     private SpanError(SpanTree tree, SpanTexts texts, int span) {
@@ -41,6 +47,7 @@ final class SpanError {
     static SpanError of(SpanTree tree, SpanTexts texts, int span) {
         SpanError error = new SpanError(tree, texts, span);
         error.readEvents();
+        error.readFailureEvent();
         error.readCode();
         error.readMessage();
         return error;
@@ -69,7 +76,27 @@ final class SpanError {
         }
     }
 
+    /** An event such as "job failed" counts only if the span has no better text. */
+    private void readFailureEvent() {
+        for (int event = texts.lastEvent(span);
+                event >= texts.firstEvent(span) && !hasText();
+                event--) {
+            if (Conventions.isFailureEvent(texts.eventName(event))) {
+                message = texts.reasonOf(event);
+                if (!message.isPresent() && !tree.hasErrorStatus(span)) {
+                    message = new Value("event:name", texts.eventName(event), false);
+                }
+            }
+        }
+    }
+
     private void readCode() {
+        hasException = hasText();
+        Value errorType = texts.ofSpan(span, List.of(Conventions.ERROR_TYPE));
+        if (!hasException && CLASS_NAME.matcher(errorType.text()).matches()) {
+            type = errorType;
+        }
+        Value result = texts.ofSpan(span, Conventions.RESULT);
         String grpc = texts.grpcStatus(span);
         if (texts.httpStatus(span) >= 400) {
             codeField = texts.httpStatusValue(span);
@@ -79,8 +106,12 @@ final class SpanError {
             codeField = texts.grpcStatusValue(span);
             protocol = "gRPC ";
             code = grpc;
+        } else if (Conventions.isFailedResult(result.text())) {
+            codeField = result;
+            protocol = "result ";
+            code = result.text();
         } else {
-            Value other = texts.ofSpan(span, "db.response.status_code", "error.type");
+            Value other = texts.ofSpan(span, Conventions.ERROR_CODE);
             if (!other.text().equals(type.text())) {
                 codeField = other;
                 code = other.text();
@@ -89,12 +120,13 @@ final class SpanError {
     }
 
     private void readMessage() {
-        if (!isInformative(message)) {
+        // An exception without a type is not the original, but a summary by the instrumentation.
+        boolean isSummary = !type.isPresent() && message.field().equals("event.exception.message");
+        if (!isInformative(message) || (isSummary && !otherStatusMessage().isEmpty())) {
             message = texts.statusMessage(span);
         }
         if (!isInformative(message)) {
-            message =
-                    texts.ofSpan(span, "error.message", "error.msg", "exception.message", "error");
+            message = texts.ofSpan(span, Conventions.ERROR_MESSAGE);
         }
         if (!isInformative(message)) {
             message = Value.ABSENT;
@@ -109,18 +141,32 @@ final class SpanError {
                 && !Ascii.equalsIgnoreCase(text.text(), "false");
     }
 
+    /** The status message, if it says something that the message does not; else "". */
+    String otherStatusMessage() {
+        Value status = texts.statusMessage(span);
+        return isInformative(status)
+                        && !(type.text() + ": " + message.text()).contains(status.text())
+                ? status.text()
+                : "";
+    }
+
+    /** "" if the span has only a type or a code. */
+    String message() {
+        return message.text();
+    }
+
     int span() {
         return span;
     }
 
     /** Whether the span has an exception or a message, not only a code. */
     boolean hasText() {
-        return type.isPresent() || message.isPresent();
+        return type.field().startsWith("event") || message.isPresent();
     }
 
     /** Whether the error was recorded as an event, which is done where it is thrown or caught. */
     boolean hasException() {
-        return type.isPresent() || message.field().startsWith("event");
+        return hasException;
     }
 
     /** Whether this error repeats or wraps another one. */
@@ -135,11 +181,12 @@ final class SpanError {
 
     /** Whether the callee refused the request, which callers often expect. */
     boolean isRefusal() {
-        return Response.of(texts, span) == Response.REFUSAL;
+        return tree.outcome(span) == SpanOutcome.REFUSED;
     }
 
     boolean isCancellation() {
-        return mentions(CANCELLATION);
+        return tree.outcome(span) == SpanOutcome.CANCELLED
+                || (mentions(CANCELLATION) && !isTimeout());
     }
 
     boolean isTimeout() {
@@ -147,7 +194,7 @@ final class SpanError {
     }
 
     boolean isUnansweredCall() {
-        return tree.is(span, SpanKind.CLIENT) && Response.of(texts, span) == Response.NONE;
+        return tree.is(span, SpanKind.CLIENT) && !texts.hasResponse(span);
     }
 
     private boolean mentions(Pattern words) {
@@ -174,15 +221,17 @@ final class SpanError {
         if (withFilter) {
             error.setMessageField(message.field())
                     .setFilter(filter(outgoing ? texts.host(span) : Value.ABSENT))
-                    .setStartTimeUnixNano(tree.start(span));
+                    .setStartTimeUnixNano(tree.start(span))
+                    .setEndTimeUnixNano(tree.end(span))
+                    .setLacksCallee(outgoing && tree.children(span).length == 0);
         }
         return error;
     }
 
     private String filter(Value host) {
         List<String> conditions = new ArrayList<>();
-        if (!tree.hasFailed(span)) {
-            conditions.add("status != error");
+        if (!tree.hasErrorStatus(span)) {
+            conditions.add(tree.outcome(span).condition());
         }
         Stream.of(type, codeField)
                 .filter(Value::isPresent)

@@ -1,6 +1,5 @@
 package io.tempo.core.cause;
 
-import com.google.common.primitives.Ints;
 
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.Texts;
@@ -9,20 +8,28 @@ import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.Conventions;
 import io.tempo.core.model.TraceState;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.Position;
+import io.tempo.core.traceql.Scope;
 import io.tempo.core.traceql.Static;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Reads what describes the spans of a table, under the names that current and earlier semantic
- * conventions, Zipkin and OpenTracing have for it. Not thread-safe.
+ * Reads what describes the spans of a table, under the names of {@link Conventions}. Not
+ * thread-safe.
  */
 final class SpanTexts {
 
@@ -31,36 +38,35 @@ final class SpanTexts {
             Pattern.compile("\\w+://(?:[^/?#]*@)?([^/?#]*)([^?#]*)", Pattern.DOTALL);
 
     /** The keys that {@link #readAhead} fetches; one that is missing here only costs a round. */
-    private static final Pattern DESCRIBING_KEYS =
-            Pattern.compile(
-                    "(error|exception|peer|server|net\\.peer)(\\..*)?|.*\\.status_code"
-                            + "|url\\.(full|path)|http\\.(url|path|target)|message|level");
+    private static final Set<String> DESCRIBING_KEYS =
+            Stream.of(
+                            Conventions.ERROR_CODE,
+                            Conventions.ERROR_MESSAGE,
+                            Conventions.HOST,
+                            Conventions.PORT,
+                            Conventions.URL,
+                            Conventions.PATH,
+                            Conventions.STATEMENT,
+                            Conventions.BODY_OPERATION,
+                            List.of(
+                                    "exception.type",
+                                    "error.kind",
+                                    "error.object",
+                                    "message",
+                                    "level"))
+                    .flatMap(List::stream)
+                    .collect(Collectors.toUnmodifiableSet());
 
-    /** By number, as in grpc/doc/statuscodes.md. */
-    private static final List<String> GRPC_CODES =
-            List.of(
-                    "OK",
-                    "CANCELLED",
-                    "UNKNOWN",
-                    "INVALID_ARGUMENT",
-                    "DEADLINE_EXCEEDED",
-                    "NOT_FOUND",
-                    "ALREADY_EXISTS",
-                    "PERMISSION_DENIED",
-                    "RESOURCE_EXHAUSTED",
-                    "FAILED_PRECONDITION",
-                    "ABORTED",
-                    "OUT_OF_RANGE",
-                    "UNIMPLEMENTED",
-                    "INTERNAL",
-                    "UNAVAILABLE",
-                    "DATA_LOSS",
-                    "UNAUTHENTICATED");
+    private static final Pattern REASON_KEY = Pattern.compile("(.*[._])?(reason|message|error)");
 
     private final TraceTable table;
     private Texts names;
     private Texts services;
     private boolean hasReadAhead;
+    private List<String> reasonKeys;
+
+    /** Most spellings are not in a table, and asking it again for each span would be slow. */
+    private final Map<List<String>, List<String>> presentKeys = new HashMap<>();
 
     /**
      * The value of a field as text.
@@ -95,7 +101,7 @@ final class SpanTexts {
                 new ArrayList<>(List.of(StringField.SPAN_STATUS_MESSAGE, StringField.EVENT_NAME));
         for (AttributeScope scope : List.of(AttributeScope.SPAN, AttributeScope.EVENT)) {
             for (String key : table.attributeKeys(scope)) {
-                if (DESCRIBING_KEYS.matcher(key).matches() && !key.equals("exception.stacktrace")) {
+                if (DESCRIBING_KEYS.contains(key)) {
                     columns.add(new TableColumn.Attribute(scope, key, true));
                 }
             }
@@ -130,26 +136,46 @@ final class SpanTexts {
     }
 
     Value httpStatusValue(int span) {
-        return ofSpan(span, "http.response.status_code", "http.status_code");
+        Value status = ofSpan(span, Conventions.HTTP_STATUS);
+        return status.isPresent()
+                        || !ofSpan(span, List.of(Conventions.MICROMETER_OUTCOME)).isPresent()
+                ? status
+                : ofSpan(span, List.of(Conventions.MICROMETER_STATUS));
     }
 
     /** The HTTP status; 0 if there is none. */
     int httpStatus(int span) {
-        Integer code = Ints.tryParse(httpStatusValue(span).text());
-        return code == null || code < 100 || code > 599 ? 0 : code;
+        String code = httpStatusValue(span).text();
+        return Conventions.ofHttpStatus(code).isPresent() ? Integer.parseInt(code) : 0;
     }
 
     Value grpcStatusValue(int span) {
-        return ofSpan(span, "rpc.grpc.status_code", "rpc.response.status_code");
+        return ofSpan(span, Conventions.RPC_STATUS);
     }
 
     /** The name of the gRPC status; "" if there is none. */
     String grpcStatus(int span) {
-        String text = grpcStatusValue(span).text();
-        Integer number = Ints.tryParse(text);
-        return number != null && number >= 0 && number < GRPC_CODES.size()
-                ? GRPC_CODES.get(number)
-                : text;
+        return Conventions.rpcStatusName(grpcStatusValue(span).text());
+    }
+
+    /** Whether a span has a response code, other than those that are set when a caller gives up. */
+    boolean hasResponse(int span) {
+        String grpc = grpcStatus(span);
+        return grpc.isEmpty()
+                ? httpStatus(span) != 0
+                : !grpc.equals("CANCELLED") && !grpc.equals("DEADLINE_EXCEEDED");
+    }
+
+    /** The text of a database query; "" for other spans. */
+    String statement(int span) {
+        return ofSpan(span, Conventions.STATEMENT).text();
+    }
+
+    /**
+     * Whether a span is an operation whose errors are sent in the body of a successful response.
+     */
+    boolean answersInBody(int span) {
+        return ofSpan(span, Conventions.BODY_OPERATION).isPresent();
     }
 
     /** How many spans one stands for by the sampling threshold in its trace state; else 1. */
@@ -161,7 +187,7 @@ final class SpanTexts {
     }
 
     Value host(int span) {
-        return ofSpan(span, "server.address", "net.peer.name", "peer.hostname", "peer.service");
+        return ofSpan(span, Conventions.HOST);
     }
 
     /** The host that a span calls, with its port if the span names one; "" if it is not known. */
@@ -169,11 +195,9 @@ final class SpanTexts {
         Value host = host(span);
         if (!host.isPresent()) {
             String authority = urlPart(span, 1);
-            return authority.isEmpty()
-                    ? ofSpan(span, "network.peer.address", "net.peer.ip", "peer.ipv4").text()
-                    : authority;
+            return authority.isEmpty() ? ofSpan(span, Conventions.IP_ADDRESS).text() : authority;
         }
-        Value port = ofSpan(span, "server.port", "net.peer.port", "peer.port");
+        Value port = ofSpan(span, Conventions.PORT);
         return port.isPresent() && !host.text().endsWith(":" + port.text())
                 ? host.text() + ":" + port.text()
                 : host.text();
@@ -185,23 +209,45 @@ final class SpanTexts {
         if (!path.isEmpty()) {
             return path;
         }
-        String target = ofSpan(span, "url.path", "http.path", "http.target").text();
+        String target = ofSpan(span, Conventions.PATH).text();
         return target.contains("?") ? target.substring(0, target.indexOf('?')) : target;
     }
 
     private String urlPart(int span, int group) {
-        Matcher url = URL.matcher(ofSpan(span, "url.full", "http.url").text());
+        Matcher url = URL.matcher(ofSpan(span, Conventions.URL).text());
         return url.lookingAt() ? url.group(group) : "";
     }
 
     /** The first of some attributes that a span has. */
-    Value ofSpan(int span, String... keys) {
-        return first(AttributeScope.SPAN, span, keys);
+    Value ofSpan(int span, List<String> keys) {
+        List<String> present =
+                presentKeys.computeIfAbsent(
+                        keys,
+                        _ ->
+                                keys.stream()
+                                        .filter(
+                                                key ->
+                                                        table.attribute(AttributeScope.SPAN, key)
+                                                                != null)
+                                        .toList());
+        return first(AttributeScope.SPAN, span, present);
     }
 
     /** The first of some attributes that an event has. */
     Value ofEvent(int event, String... keys) {
-        return first(AttributeScope.EVENT, event, keys);
+        return first(AttributeScope.EVENT, event, List.of(keys));
+    }
+
+    /** The attribute in which an event that follows no convention gives its reason. */
+    Value reasonOf(int event) {
+        if (reasonKeys == null) {
+            reasonKeys =
+                    table.attributeKeys(AttributeScope.EVENT).stream()
+                            .filter(REASON_KEY.asMatchPredicate())
+                            .sorted()
+                            .toList();
+        }
+        return first(AttributeScope.EVENT, event, reasonKeys);
     }
 
     int firstEvent(int span) {
@@ -217,7 +263,7 @@ final class SpanTexts {
         return column.strings().text(column.ids()[event]);
     }
 
-    private Value first(AttributeScope scope, int owner, String... keys) {
+    private Value first(AttributeScope scope, int owner, List<String> keys) {
         for (String key : keys) {
             AttributeColumn column = table.attribute(scope, key);
             byte type = column == null ? ValueType.NIL : column.types()[owner];
@@ -226,7 +272,13 @@ final class SpanTexts {
                 boolean isNumber = type == ValueType.INT;
                 String text = isNumber ? Long.toString(value) : column.strings().text((int) value);
                 if (!text.isBlank()) {
-                    String field = scope.name().toLowerCase(Locale.ROOT) + "." + key;
+                    String field =
+                            new FieldExpression.Attribute(
+                                            scope == AttributeScope.SPAN ? Scope.SPAN : Scope.EVENT,
+                                            false,
+                                            key,
+                                            Position.NONE)
+                                    .text();
                     return new Value(field, text, isNumber);
                 }
             }

@@ -2,9 +2,11 @@ package io.tempo.core.cause;
 
 import com.google.common.primitives.Ints;
 
+import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.SpanParents;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.core.traceql.Status;
 
@@ -12,12 +14,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
  * The spans of one trace of a table as a tree. Spans are named by their rows in the table, and
  * listed by start, then by id. A span whose parent is missing becomes a child of the root, or a
- * root if the trace has none.
+ * root if the trace has none. Of a span that was also sent while it ran, only the last report
+ * counts.
  */
 final class SpanTree {
 
@@ -31,12 +35,14 @@ final class SpanTree {
     private final long[] starts;
     private final long[] durations;
     private final long[] kinds;
+    private final long[] parentIds;
     private final long[] statuses;
     private final int[] spans;
     private final int[] parents;
     private final int[][] children;
     private final int[] roots;
-    private final boolean hasRoot;
+    private final boolean isComplete;
+    private final IntFunction<SpanOutcome> outcomes;
 
     SpanTree(TraceTable table, int trace) {
         from = table.traceSpanStart()[trace];
@@ -46,44 +52,71 @@ final class SpanTree {
         durations = table.numbers(NumberField.SPAN_DURATION);
         kinds = table.numbers(NumberField.SPAN_KIND);
         statuses = table.numbers(NumberField.SPAN_STATUS);
-        spans =
+        parentIds = table.numbers(NumberField.SPAN_PARENT_ID);
+        outcomes = SpanOutcomes.of(table);
+        int[] reports =
                 IntStream.range(from, to)
                         .boxed()
-                        .sorted(Comparator.comparingLong(this::start).thenComparingLong(this::id))
+                        .sorted(
+                                Comparator.comparingLong(this::start)
+                                        .thenComparingLong(this::id)
+                                        .thenComparingLong(this::kind)
+                                        .thenComparingLong(this::duration))
                         .mapToInt(Integer::intValue)
                         .toArray();
+        int[] lastReports = lastReports(reports);
+        spans = Arrays.stream(reports).filter(span -> lastReports[span - from] == span).toArray();
         SpanParents stored =
                 SpanParents.of(
-                        spans.length,
+                        reports.length,
                         Arrays.copyOfRange(ids, from, to),
-                        Arrays.copyOfRange(table.numbers(NumberField.SPAN_PARENT_ID), from, to),
+                        Arrays.copyOfRange(parentIds, from, to),
                         Arrays.copyOfRange(kinds, from, to));
         int root =
                 Arrays.stream(spans)
                         .filter(span -> stored.parent(span - from) == SpanParents.NONE)
                         .findFirst()
                         .orElse(NONE);
-        hasRoot = root != NONE;
-        parents = new int[spans.length];
+
+        isComplete = stored.idCount() == reports.length;
+        parents = new int[reports.length];
         for (int i = 0; i < parents.length; i++) {
             int parent = stored.parent(i);
             parents[i] =
                     parent == SpanParents.NONE
                             ? NONE
-                            : parent < parents.length ? from + parent : root;
+                            : parent < parents.length ? lastReports[parent] : root;
         }
         roots = Arrays.stream(spans).filter(span -> parent(span) == NONE).toArray();
         children = listChildren();
     }
 
+    private int[] lastReports(int[] sorted) {
+        int[] last = new int[sorted.length];
+        int kept = NONE;
+        for (int i = sorted.length - 1; i >= 0; i--) {
+            int span = sorted[i];
+            if (kept == NONE
+                    || id(span) == 0
+                    || id(span) != id(kept)
+                    || start(span) != start(kept)
+                    || kinds[span] != kinds[kept]
+                    || parentIds[span] != parentIds[kept]) {
+                kept = span;
+            }
+            last[span - from] = kept;
+        }
+        return last;
+    }
+
     private int[][] listChildren() {
-        int[] counts = new int[spans.length];
-        for (int parent : parents) {
-            if (parent != NONE) {
-                counts[parent - from]++;
+        int[] counts = new int[parents.length];
+        for (int span : spans) {
+            if (parent(span) != NONE) {
+                counts[parent(span) - from]++;
             }
         }
-        int[][] lists = new int[spans.length][];
+        int[][] lists = new int[parents.length][];
         Arrays.setAll(lists, i -> counts[i] == 0 ? NO_SPANS : new int[counts[i]]);
         for (int i = spans.length - 1; i >= 0; i--) {
             int parent = parent(spans[i]);
@@ -102,9 +135,14 @@ final class SpanTree {
         return roots;
     }
 
-    /** Whether the real root has arrived. */
+    /** Whether the first root was sent without a parent. */
     boolean hasRoot() {
-        return hasRoot;
+        return parentIds[roots[0]] == 0;
+    }
+
+    /** Whether the parents of all spans have arrived. */
+    boolean isComplete() {
+        return isComplete;
     }
 
     int parent(int span) {
@@ -132,6 +170,10 @@ final class SpanTree {
         return start(span) + duration(span);
     }
 
+    private long kind(int span) {
+        return kinds[span];
+    }
+
     boolean is(int span, SpanKind kind) {
         return kinds[span] == kind.code();
     }
@@ -141,7 +183,16 @@ final class SpanTree {
         return is(span, SpanKind.CLIENT) || is(span, SpanKind.PRODUCER);
     }
 
+    SpanOutcome outcome(int span) {
+        return outcomes.apply(span);
+    }
+
+    /** Whether a span has any outcome but ok. */
     boolean hasFailed(int span) {
+        return outcome(span) != SpanOutcome.OK;
+    }
+
+    boolean hasErrorStatus(int span) {
         return statuses[span] == Status.ERROR.code();
     }
 

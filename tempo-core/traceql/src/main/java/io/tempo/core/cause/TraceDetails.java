@@ -17,7 +17,8 @@ import java.util.Optional;
  * @param otherErrors the first origins of other errors, equal ones once
  * @param otherErrorCount all such origins
  * @param rootStatusCode the HTTP status of the root, or else of the top span; 0 if it has none
- * @param calls see {@link CallPaths}; empty unless {@link DetailsHint#CALLS} asks for it
+ * @param calls see {@link CallPaths}; only for {@link DetailsHint#CALLS} and {@link
+ *     DetailsHint#ERRORS}
  */
 public record TraceDetails(
         Outcome outcome,
@@ -103,6 +104,6 @@ public record TraceDetails(
     }
 
     private static long memoryBytes(TraceCause error) {
-        return ERROR_BYTES + 2L * error.getSerializedSize();
+        return ERROR_BYTES * (1L + error.getChainCount()) + 2L * error.getSerializedSize();
     }
 }

@@ -3,6 +3,7 @@ package io.tempo.core.search;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
 
 import io.opentelemetry.proto.common.v1.AnyValue;
@@ -27,6 +28,8 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -41,7 +44,10 @@ class CauseTest {
                         failed(1, 0, 0, 100, "").addAttributes(text("http.status_code", "500")),
                         get(2, 10, 20, "http://coupons/c/1", 404),
                         get(3, 30, 90, "https://me:secret@bank:443/charge?card=1", 503));
-        assertThat(details.cause())
+        assertThat(details.cause().orElseThrow().getChainList())
+                .map(TraceCause::getMessage)
+                .containsExactly("HTTP 500", "HTTP 503 from bank:443/charge");
+        assertThat(details.cause().map(cause -> cause.toBuilder().clearChain().build()))
                 .hasValue(
                         TraceCause.newBuilder()
                                 .setSpanID("0000000000000003")
@@ -141,12 +147,21 @@ class CauseTest {
     }
 
     @Test
-    void looksThroughASpanWithoutAStatusUnlessItFellBack() throws Exception {
+    void looksThroughASpanWithoutAStatusAndDoubtsItsFallback() throws Exception {
         Span.Builder root = failed(1, 0, 0, 100, "").addAttributes(text("http.status_code", "502"));
         Span.Builder handler = span(2, 1, 1, 90).setKind(SpanKind.SPAN_KIND_INTERNAL);
         Span.Builder query = failed(3, 2, 10, 20, "deadlock");
         Span.Builder next = span(4, 2, 30, 40).setKind(SpanKind.SPAN_KIND_CLIENT);
-        assertThat(messageOf(root, handler, query, next)).isEqualTo("HTTP 502");
+        assertThat(detailsOf(root, handler, query, next).cause().orElseThrow())
+                .extracting(TraceCause::getMessage, TraceCause::getUncertain)
+                .containsExactly("deadlock", true);
+        assertThat(
+                        messageOf(
+                                root.clone().addEvents(exception("NPE", "no price")),
+                                handler,
+                                query,
+                                next))
+                .isEqualTo("no price");
         assertThat(messageOf(root, handler, query, next.setName("ROLLBACK"))).isEqualTo("deadlock");
     }
 
@@ -249,6 +264,140 @@ class CauseTest {
         assertThat(DetailsHint.addedTo("{ name = ")).isEqualTo("{ name = ");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "http.response.status_code=503, FAILED",
+        "http.status_code=429, REFUSED",
+        "http.status_code=499, CANCELLED",
+        "status=500 outcome=SERVER_ERROR, FAILED",
+        "status=500, NO_ERRORS",
+        "rpc.status_code=NOT_FOUND, REFUSED",
+        "http.status_code=200 grpc.status_code=13, FAILED",
+        "error.type=timeout, FAILED",
+        "gen_ai.response.finish_reasons=error, FAILED",
+        "gen_ai.response.finish_reasons=stop, NO_ERRORS"
+    })
+    void aResponseCountsWithoutTheStatusError(String attributes, Outcome outcome) throws Exception {
+        Span.Builder root = span(1, 0, 0, 9);
+        Splitter.on(' ')
+                .withKeyValueSeparator('=')
+                .split(attributes)
+                .forEach((key, value) -> root.addAttributes(text(key, value)));
+        assertThat(detailsOf(root).outcome()).isEqualTo(outcome);
+    }
+
+    @Test
+    void anEventCountsUnlessTheSpanReportsSuccess() throws Exception {
+        Span.Builder job = span(1, 0, 0, 9);
+        job.addEventsBuilder()
+                .setName("job failed")
+                .addAttributes(text("job.reason", "no address"));
+        assertThat(messageOf(job)).isEqualTo("no address");
+        assertThat(detailsOf(job.addAttributes(text("http.status_code", "200"))).outcome())
+                .isEqualTo(Outcome.NO_ERRORS);
+    }
+
+    @Test
+    void aStatusOf200DoesNotProveThatTheTopOperationWasHandled() throws Exception {
+        Span.Builder root = span(1, 0, 0, 100).addAttributes(text("http.status_code", "200"));
+        Span.Builder operation = span(2, 1, 1, 90);
+        Span.Builder field =
+                failed(3, 2, 2, 80, "fetch failed").setKind(SpanKind.SPAN_KIND_INTERNAL);
+        assertThat(detailsOf(root, operation, field).outcome()).isEqualTo(Outcome.UNDECIDED);
+        assertThat(detailsOf(root, operation, field.clone().setName("chat.stream")).outcome())
+                .isEqualTo(Outcome.FAILED);
+        operation.addAttributes(text("graphql.operation.type", "query"));
+        assertThat(detailsOf(root, operation, field).outcome()).isEqualTo(Outcome.FAILED);
+    }
+
+    @Test
+    void anotherStatementOfTheSameNameIsNoRetry() throws Exception {
+        TraceCause cause =
+                detailsOf(
+                                failed(1, 0, 0, 100, ""),
+                                failed(2, 1, 10, 20, "duplicate key")
+                                        .setName("db")
+                                        .addAttributes(text("db.statement", "INSERT")),
+                                span(3, 1, 30, 40)
+                                        .setName("db")
+                                        .addAttributes(text("db.statement", "ROLLBACK")))
+                        .cause()
+                        .orElseThrow();
+        assertThat(cause.getMessage()).isEqualTo("duplicate key");
+        assertThat(cause.getUncertain()).isFalse();
+    }
+
+    @Test
+    void theReasonIsShownWhereverItWasRecorded() throws Exception {
+        assertThat(messageOf(failed(1, 0, 0, 99, "too long"), get(2, 1, 9, "http://a/", 400)))
+                .isEqualTo("HTTP 400 from a/: too long");
+        assertThat(
+                        messageOf(
+                                failed(1, 0, 0, 9, "pool is empty")
+                                        .addEvents(exception("", "an error occurred"))))
+                .isEqualTo("pool is empty");
+        assertThat(
+                        detailsOf(
+                                        failed(1, 0, 0, 9, "cannot save")
+                                                .addEvents(exception("IOError", "disk full")))
+                                .cause()
+                                .orElseThrow()
+                                .getChainList())
+                .map(TraceCause::getMessage)
+                .containsExactly("cannot save", "disk full");
+        assertThat(messageOf(failed(1, 0, 0, 9, "").addAttributes(text("grpc.message", "locked"))))
+                .isEqualTo("locked");
+        assertThat(
+                        detailsOf(
+                                        failed(1, 0, 0, 9, "")
+                                                .addAttributes(
+                                                        text("error.type", "java.io.IOException")))
+                                .cause()
+                                .orElseThrow()
+                                .getExceptionType())
+                .isEqualTo("java.io.IOException");
+    }
+
+    @Test
+    void ofParallelCallsThatFailWithOneTextTheFirstIsBlamed() throws Exception {
+        TraceDetails details =
+                detailsOf(
+                        failed(1, 0, 0, 100, ""),
+                        failed(2, 1, 10, 50, "corrupt"),
+                        failed(3, 1, 10, 60, "rpc error: corrupt"));
+        assertThat(details.cause().orElseThrow().getName()).isEqualTo("span 2");
+        assertThat(details.otherErrors()).isEmpty();
+    }
+
+    @Test
+    void aCalleeThatNoticesTheDeadlineFirstIsStillWaitedFor() throws Exception {
+        assertThat(
+                        detailsOf(
+                                        failed(1, 0, 0, 100, "deadline exceeded")
+                                                .setKind(SpanKind.SPAN_KIND_CLIENT),
+                                        failed(2, 1, 1, 99, "").setKind(SpanKind.SPAN_KIND_SERVER))
+                                .cause()
+                                .orElseThrow())
+                .extracting(TraceCause::getMessage, TraceCause::getWaitingFor)
+                .containsExactly("deadline exceeded", "shop span 2");
+    }
+
+    @Test
+    void ofASpanThatIsSentTwiceTheLastReportCounts() throws Exception {
+        assertThat(
+                        messageOf(
+                                span(1, 0, 0, 0),
+                                span(2, 1, 5, 5),
+                                failed(2, 1, 5, 50, "disk full"),
+                                failed(1, 0, 0, 60, "a step failed")))
+                .isEqualTo("disk full");
+    }
+
+    @Test
+    void aSpanThatIsItsOwnParentNamesTheRequest() throws Exception {
+        assertThat(detailsOf(span(1, 1, 0, 9)).request().getName()).isEqualTo("span 1");
+    }
+
     private static String messageOf(Span.Builder... spans) throws Exception {
         return detailsOf(spans).cause().orElseThrow().getMessage();
     }
@@ -272,6 +421,15 @@ class CauseTest {
         TraceMatch match = search(detailed, new SpanTable(columns));
         assertThat(search(detailed, stored).details()).isEqualTo(match.details());
         assertThat(TraceMatch.fromProto(match.toProto(false)).details()).isEqualTo(match.details());
+        String outcome = match.details().outcome().word();
+        assertThat(
+                        search(
+                                        "{ trace:outcome = `"
+                                                + (outcome.isEmpty() ? "ok" : outcome)
+                                                + "` }",
+                                        stored)
+                                .traceId())
+                .isEqualTo(match.traceId());
         assertThat(search(query, stored).details()).isEqualTo(TraceDetails.NONE);
         return match.details();
     }

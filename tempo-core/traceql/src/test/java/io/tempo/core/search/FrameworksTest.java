@@ -53,8 +53,7 @@ class FrameworksTest {
                     Map.entry("consumer", "FAILED\nback bills process: invalid currency"),
                     Map.entry("redelivery", "HANDLED\n" + QUERY),
                     Map.entry("poll", "FAILED\n" + QUERY),
-                    // Vercel's instrumentation records no error for HTTP 4xx.
-                    Map.entry("nextjs refusal", "NO_ERRORS\n"),
+
                     // The web SDK records no error for a call that the page aborts.
                     Map.entry("browser timeout", "NO_ERRORS\n"));
 

@@ -1,0 +1,61 @@
+package io.tempo.core.cause;
+
+import io.tempo.core.tempopb.TraceCause;
+
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** The evidence for a cause: what the spans above it say, from the top of the trace down. */
+final class ErrorChain {
+
+    private static final int MAX_LENGTH = 10;
+
+    /** A message up to this length that contains a code only puts it into words. */
+    private static final int SHORT_MESSAGE = 50;
+
+    private ErrorChain() {}
+
+    /** Each distinct text once, at the deepest span that has it; empty if there is only one. */
+    static List<TraceCause> of(SpanTree tree, SpanTexts texts, int cause) {
+        Map<String, TraceCause> byText = new LinkedHashMap<>();
+        Set<String> codes = new HashSet<>();
+        for (int span = cause;
+                span != SpanTree.NONE && byText.size() < MAX_LENGTH;
+                span = tree.parent(span)) {
+            if (!tree.hasFailed(span)) {
+                continue;
+            }
+            SpanError error = SpanError.of(tree, texts, span);
+            TraceCause link = error.toProto(false).build();
+            boolean hasNewCode = !link.getCode().isEmpty() && codes.add(link.getCode());
+            if (span == cause || error.hasText() || hasNewCode) {
+                byText.putIfAbsent(
+                        link.getMessage().isEmpty() ? link.getExceptionType() : link.getMessage(),
+                        link);
+            }
+            String status = SpanError.cut(error.otherStatusMessage());
+            if (!status.isEmpty()) {
+                byText.putIfAbsent(
+                        status, link.toBuilder().clearExceptionType().setMessage(status).build());
+            }
+        }
+        return byText.size() < 2 ? List.of() : List.copyOf(byText.values()).reversed();
+    }
+
+    /** For an error that has only a code, the nearest message above it in the same service. */
+    static Optional<String> reasonFor(SpanError bare, List<SpanError> above, SpanTexts texts) {
+        return above.stream()
+                .takeWhile(error -> texts.service(error.span()).equals(texts.service(bare.span())))
+                .filter(error -> error.hasException() || texts.httpStatus(error.span()) == 0)
+                .filter(
+                        error ->
+                                error.message().length()
+                                        > (error.repeats(bare) ? SHORT_MESSAGE : 0))
+                .map(SpanError::message)
+                .findFirst();
+    }
+}

@@ -1,0 +1,117 @@
+package io.tempo.querier.diagnosis;
+
+import com.google.common.collect.Sets;
+
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.querier.frontend.SampleExtent;
+
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Counts the errors of both sides of a comparison, and draws traces for each operation that has
+ * more of them, however rare it is.
+ */
+final class GrowingErrors {
+
+    /** Enough traces to confirm a change, and to estimate a share. */
+    private static final int TRACES = 30;
+
+    private static final double MIN_GROWTH = 1.5;
+
+    /** Standard deviations. Low, because the traces are tested again. */
+    private static final double SUSPICIOUS = 2;
+
+    private final Sides sides;
+    private final StratifiedSample now;
+    private final StratifiedSample before;
+
+    GrowingErrors(Sides sides, StratifiedSample now, StratifiedSample before) {
+        this.sides = sides;
+        this.now = now;
+        this.before = before;
+    }
+
+    /** Adds the traces to both samples; returns warnings. */
+    List<String> draw() throws InterruptedException {
+        Both<SpanCounts> counts =
+                Both.atOnce(() -> errors(sides.current()), () -> errors(sides.baseline()));
+        SpanCounts current = counts.first();
+        double traffic =
+                (now.uniform().size().total() + 1.0) / (before.uniform().size().total() + 1);
+        List<Stratum> grown =
+                current.strata().stream()
+                        .filter(one -> hasGrown(current.of(one), counts.second().of(one), traffic))
+                        .toList();
+        List<String> warnings =
+                new ArrayList<>(
+                        StratifiedSample.unexplained(
+                                now.fill(grown, current, TRACES, this::drawBoth)));
+        drawSuccesses(Set.copyOf(grown));
+        if (sides.current().canBeCounted()
+                && sides.baseline().canBeCounted()
+                && !sides.current().overlaps(sides.baseline())) {
+            now.calibrate(current);
+            before.calibrate(counts.second());
+        }
+        warnings.addAll(current.warnings());
+        warnings.addAll(counts.second().warnings());
+        return warnings;
+    }
+
+    private SpanCounts errors(Selection side) throws InterruptedException {
+        return SpanCounts.ofErrors(sides.source(), side, side.seconds());
+    }
+
+    /** The traffic is that of the current side as a multiple of the baseline's. */
+    private static boolean hasGrown(double errors, double earlier, double traffic) {
+        return errors >= Math.max(RankTest.MIN_EVENTS, MIN_GROWTH * traffic * earlier)
+                && RankTest.growth(errors, earlier, traffic) >= SUSPICIOUS;
+    }
+
+    /** Of a rare operation or request, the errors alone would suggest that it always fails. */
+    private void drawSuccesses(Set<Stratum> grown) throws InterruptedException {
+        Set<Stratum> operations = new LinkedHashSet<>();
+        for (WeightedTrace request : now.traces()) {
+            for (Stratum stratum :
+                    Sets.intersection(Stratum.in(request.trace()).elementSet(), grown)) {
+                operations.add(stratum.with(Stratum.Spans.ALL));
+                operations.add(Stratum.of(request.root()));
+            }
+        }
+        // Whether an operation is rare must not depend on the traces that were drawn for its
+        // errors.
+        StratifiedSample unbiased = new StratifiedSample(now.uniform());
+        List<Stratum> rare =
+                unbiased.lacking(List.copyOf(operations), TRACES / 2).stream()
+                        .limit(StratifiedSample.MAX_STRATA)
+                        .toList();
+        if (!rare.isEmpty()) {
+            SpanCounts calls =
+                    SpanCounts.byOperation(
+                            sides.source(), sides.current().everything(), Stratum.condition(rare));
+            unbiased.fill(
+                    calls.strata(),
+                    calls,
+                    TRACES / 2,
+                    (strata, size, extent) -> {
+                        Sample drawn = drawBoth(strata, size, extent);
+                        now.add(drawn, strata);
+                        return drawn;
+                    });
+        }
+    }
+
+    private Sample drawBoth(List<Stratum> strata, int size, SampleExtent extent)
+            throws InterruptedException {
+        Sides part = sides.spans("{ " + Stratum.condition(strata) + " }", "");
+        Sides.Samples drawn =
+                part.draw(
+                        new Sample.Request(part.current(), DetailsHint.CALLS, size, 1)
+                                .from(extent));
+        before.add(drawn.baseline(), strata);
+        return drawn.current();
+    }
+}
