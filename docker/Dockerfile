@@ -18,11 +18,13 @@ COPY --from=build /src/tempo-app/target/tempo.jar /usr/share/tempo/tempo.jar
 RUN java -jar /usr/share/tempo/tempo.jar train
 # In a checkout it may be for its owner only.
 COPY --chmod=755 docker/entrypoint.sh /usr/local/bin/tempo
+# Where Tempo's image has its program: the health checks of compose files call it.
+RUN ln -s /usr/local/bin/tempo /tempo
 # By number, so that Kubernetes sees that it is not root.
 USER 10001:10001
 WORKDIR /var/tempo
 # HTTP API, gRPC, OTLP/gRPC, OTLP/HTTP
 EXPOSE 3200 9095 4317 4318
 HEALTHCHECK --interval=30s --timeout=6s --start-period=60s \
-    CMD ["tempo", "-health"]
+    CMD ["/tempo", "-health"]
 ENTRYPOINT ["tempo"]

@@ -11,7 +11,7 @@ services:
     image: tempo:latest
     pull_policy: build
     restart: unless-stopped
-    stop_grace_period: 1m
+    stop_grace_period: 90s
     command: ["-config.file=/etc/tempo/tempo.yaml"]
     volumes:
       - ../config/single-process.yaml:/etc/tempo/tempo.yaml:ro

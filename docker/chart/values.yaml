@@ -16,7 +16,7 @@ tempo:
     backend_worker: {compaction: {block_retention: 336h}}
     backend_scheduler: {provider: {compaction: {compaction: {block_retention: 336h}}}}
     query_frontend: {metrics: {max_duration: 336h}}
-# The heap follows the limit. Pods without one get 640 MiB.
+# The heap follows the limit, or the node's size if there is none.
 distributor:
   resources: {limits: {memory: 512Mi}}
   terminationGracePeriodSeconds: 90

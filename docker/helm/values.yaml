@@ -2,6 +2,11 @@
 # peers: identical instances. They need a bucket in config.storage.
 # components: a workload for each component. They need a bucket, and config.ingest.kafka.address.
 mode: single
+# An upgrade that changes the mode or the storage backend is refused with the steps to take first.
+# After these, confirm it with the new pair, such as peers/s3.
+confirmChange: ""
+# Runs -config.verify in a job before each upgrade, so that a mistake replaces no pod.
+verifyConfig: true
 
 image:
   # Your build of docker/Dockerfile. The chart of a release names that release's image.
@@ -21,20 +26,31 @@ config: {}
 envFrom: []    # - secretRef: {name: tempo-bucket}
 # Names of secrets with tokens or certificates. Each is mounted at /etc/secrets/<name>.
 secretFiles: []
+# Names of ConfigMaps, as for the limits of tenants. Each is mounted at /etc/config/<name>.
+configMapFiles: []
+podSecurityContext:
+  runAsNonRoot: true
+  fsGroup: 10001    # null on OpenShift, which assigns one
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
 serviceAccount:
   annotations: {}    # for a cloud's workload identity
 
 # For single and peers. Without volumes, peers keep their log in the bucket: about $52 a month each.
 persistence:
   enabled: true
+  # Without a bucket, the oldest blocks expire when all take 70% of it, unless
+  # config.backend_worker.compaction.max_bytes is set. To grow it: docs/kubernetes.md
   size: 20Gi
   storageClass: ""
 
 # Of every workload. The heap follows the memory.
 defaults:
   replicas: 1
-  cpu: 250m
-  memory: 1Gi
+  cpu: ""       # default: 1 for single and peers, 250m for a component
+  memory: ""    # default: 2Gi for single and peers, 1Gi for a component that names none below
+  ephemeralStorage: 1Gi    # requested for scratch files
+  podLabels: {}
   env: []
   podAnnotations: {}
   nodeSelector: {}
@@ -43,19 +59,19 @@ defaults:
   # answers are partial if both do.
   hold: false
 
-single: {cpu: "1", memory: 2Gi}
-peers: {replicas: 3, cpu: "1", memory: 2Gi}
+single: {}
+peers: {replicas: 3}
 components:
   distributor: {replicas: 2, memory: 512Mi}
   # Each zone holds all recent spans. They avoid each other's nodes and availability zones; nodeSelector enforces it.
-  live-store-zone-a: {memory: 2Gi}
-  live-store-zone-b: {memory: 2Gi}
+  live-store-zone-a: {memory: 2Gi, ephemeralStorage: 4Gi}
+  live-store-zone-b: {memory: 2Gi, ephemeralStorage: 4Gi}
   block-builder: {}
   metrics-generator: {memory: 512Mi}
   query-frontend: {replicas: 2}
   querier: {replicas: 2, memory: 2Gi}
   backend-scheduler: {}
-  backend-worker: {}
+  backend-worker: {ephemeralStorage: 4Gi}
 
 # The UI and the query API. Set up config.auth first: docs/security.md
 ingress:
@@ -69,3 +85,4 @@ monitoring:
   alerts: false
   dashboard: false     # a ConfigMap for Grafana's sidecar
   labels: {}           # by which your Prometheus selects monitors and rules
+  tokenSecret: ""      # with config.auth: a secret whose key "token" may read the metrics

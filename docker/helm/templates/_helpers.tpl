@@ -46,7 +46,7 @@ backend_worker:
 {{/* The configuration of all pods, checked against the mode. */}}
 {{- define "tempo.config" -}}
 {{- $mode := .Values.mode }}
-{{- $config := mergeOverwrite (include "tempo.baseConfig" . | fromYaml) .Values.config }}
+{{- $config := mergeOverwrite (include "tempo.baseConfig" . | fromYaml) (deepCopy .Values.config) }}
 {{- if not (has $mode (list "single" "peers" "components")) }}
   {{- fail (printf "mode is %q, expected single, peers or components" $mode) }}
 {{- else if and (ne $mode "single") (eq $config.storage.trace.backend "local") }}
@@ -54,5 +54,43 @@ backend_worker:
 {{- else if and (eq $mode "components") (not (dig "ingest" "kafka" "address" "" $config)) }}
   {{- fail "mode components needs config.ingest.kafka.address" }}
 {{- end }}
+{{- if and .Values.persistence.enabled (eq $config.storage.trace.backend "local") }}
+  {{- if not (hasKey (dig "backend_worker" "compaction" dict $config) "max_bytes") }}
+    {{- /* A claim may have been enlarged by hand. The rest is for the log, merges and replaced blocks. */}}
+    {{- $claim := dig "claim" "status" "capacity" "storage" "0" (include "tempo.installed" . | fromJson) }}
+    {{- $bytes := max (include "tempo.bytes" .Values.persistence.size) (include "tempo.bytes" $claim) }}
+    {{- $limit := printf "%dMiB" (div (mul $bytes 7) 10485760) }}
+    {{- $config = mergeOverwrite $config (dict "backend_worker" (dict "compaction" (dict "max_bytes" $limit))) }}
+  {{- end }}
+{{- end }}
 {{- toYaml $config }}
+{{- end }}
+
+{{/* Named by its content, so that a pod keeps its configuration through a failed or held upgrade. */}}
+{{- define "tempo.configName" -}}
+{{ .Release.Name }}-{{ include "tempo.config" . | sha256sum | trunc 10 }}
+{{- end }}
+
+{{/* The bytes of a quantity such as 20Gi. */}}
+{{- define "tempo.bytes" -}}
+{{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- $unit := regexFind "[A-Za-z]*$" (toString .) }}
+{{- $factor := get $units $unit | required (printf "persistence.size is %v, expected a size such as 20Gi" .) }}
+{{- mulf (trimSuffix $unit (toString .)) $factor | int64 }}
+{{- end }}
+
+{{/* The ports of all receivers that have an endpoint. */}}
+{{- define "tempo.receiverPorts" -}}
+{{- range $name, $receiver := (include "tempo.config" . | fromYaml).distributor.receivers }}
+{{- range $protocol, $listener := dig "protocols" (dict "http" $receiver) ($receiver | default dict) }}
+{{- with regexFind ":[0-9]+$" (dig "endpoint" "" ($listener | default dict)) }}
+- name: {{ regexReplaceAll "[^a-z0-9]+" (printf "%s-%s" $name $protocol | lower) "-" }}
+  port: {{ trimPrefix ":" . }}
+  protocol: {{ has $protocol (list "thrift_compact" "thrift_binary") | ternary "UDP" "TCP" }}
+  {{- if eq $protocol "grpc" }}
+  appProtocol: grpc
+  {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- end }}

@@ -11,7 +11,13 @@ spec:
     matchLabels: {{- include "tempo.labels" $ | nindent 6 }}
   podMetricsEndpoints:
     - port: http
+      {{- with .Values.monitoring.tokenSecret }}
+      authorization: {credentials: {name: {{ . }}, key: token}}
+      {{- end }}
     - port: http
+      {{- with .Values.monitoring.tokenSecret }}
+      authorization: {credentials: {name: {{ . }}, key: token}}
+      {{- end }}
       path: /generator/metrics
       honorLabels: true    # keeps job and instance of the services
       relabelings:

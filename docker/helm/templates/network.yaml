@@ -14,9 +14,9 @@ metadata:
   labels: {{- include "tempo.labels" $ | nindent 4 }}
 spec:
   selector: {{- include "tempo.selector" (list $ "distributor") | nindent 4 }}
-  ports: [{name: otlp-grpc, port: 4317, appProtocol: grpc}, {name: otlp-http, port: 4318}]
+  ports: {{ include "tempo.receiverPorts" $ | fromYamlArray | toJson }}
 ---
-# Only the pods of this release may call other ports, such as 9095. Further receivers need a policy of their own.
+# Only the pods of this release may call other ports, such as 9095.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -26,7 +26,11 @@ spec:
   podSelector:
     matchLabels: {{- include "tempo.labels" $ | nindent 6 }}
   ingress:
-    - ports: [{port: 3200}, {port: 4317}, {port: 4318}]
+    - ports:
+        - {port: 3200}
+        {{- range include "tempo.receiverPorts" $ | fromYamlArray }}
+        - {port: {{ .port }}, protocol: {{ .protocol }}}
+        {{- end }}
     - from:
         - podSelector:
             matchLabels: {{- include "tempo.labels" $ | nindent 14 }}

@@ -14,6 +14,11 @@
 {{- $labels := merge (dict "workload" $name) $ofTarget }}
 {{- /* Members of Kafka's consumer groups need stable names. */}}
 {{- $stateful := has $target (list "all" "live-store" "block-builder" "metrics-generator") }}
+{{- if and $stateful (gt (len (printf "%s-%s" $.Release.Name $name)) 52) }}
+  {{- fail (printf "the release name is too long: StatefulSet %s-%s would get no pods, the limit is 52 characters" $.Release.Name $name) }}
+{{- end }}
+{{- $cpu := $pod.cpu | default (eq $target "all" | ternary "1" "250m") }}
+{{- $memory := $pod.memory | default (eq $target "all" | ternary "2Gi" "1Gi") }}
 {{- $persistent := and (eq $target "all") $.Values.persistence.enabled }}
 ---
 apiVersion: apps/v1
@@ -39,20 +44,12 @@ spec:
   {{- end }}
   template:
     metadata:
-      labels: {{ toJson $labels }}
-      annotations: {{ merge (dict "checksum/config" (include "tempo.config" $ | sha256sum)) $pod.podAnnotations | toJson }}
+      labels: {{ merge (dict) $labels ($pod.podLabels | default dict) | toJson }}
+      annotations: {{ toJson $pod.podAnnotations }}
     spec:
       serviceAccountName: {{ $.Release.Name }}
-      imagePullSecrets: {{ toJson $.Values.image.pullSecrets }}
-      enableServiceLinks: false
       terminationGracePeriodSeconds: 100
-      securityContext:
-        runAsNonRoot: true
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      nodeSelector: {{ toJson $pod.nodeSelector }}
-      tolerations: {{ toJson $pod.tolerations }}
+      {{- include "tempo.podSpec" (list $ $pod) | nindent 6 }}
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -68,7 +65,7 @@ spec:
             {{- end }}
       containers:
         - name: tempo
-          image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}"
+          {{- include "tempo.container" (list $ $pod) | nindent 10 }}
           args:
             - -target={{ $target }}
             - -config.file=/etc/tempo/tempo.yaml
@@ -76,12 +73,6 @@ spec:
             {{- if eq $target "live-store" }}
             - -live-store.instance-availability-zone={{ trimPrefix "live-store-" $name }}
             {{- end }}
-          env:
-            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            {{- range $pod.env }}
-            - {{ toJson . }}
-            {{- end }}
-          envFrom: {{ toJson $.Values.envFrom }}
           ports:
             - {name: http, containerPort: 3200}
             - {name: grpc, containerPort: 9095}
@@ -104,23 +95,11 @@ spec:
             timeoutSeconds: 10
             failureThreshold: 6
           resources:
-            requests: {cpu: {{ quote $pod.cpu }}, memory: {{ $pod.memory }}}
-            limits: {memory: {{ $pod.memory }}}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          volumeMounts:
-            - {name: config, mountPath: /etc/tempo, readOnly: true}
-            - {name: data, mountPath: /var/tempo}
-            {{- range $i, $secret := $.Values.secretFiles }}
-            - {name: secret-{{ $i }}, mountPath: /etc/secrets/{{ $secret }}, readOnly: true}
-            {{- end }}
+            requests: {cpu: {{ quote $cpu }}, memory: {{ $memory }}, ephemeral-storage: {{ $pod.ephemeralStorage | default 0 }}}
+            limits: {memory: {{ $memory }}}
       volumes:
-        - {name: config, configMap: {name: {{ $.Release.Name }}}}
-        {{- range $i, $secret := $.Values.secretFiles }}
-        - {name: secret-{{ $i }}, secret: {secretName: {{ $secret }}}}
-        {{- end }}
+        - {name: config, configMap: {name: {{ include "tempo.configName" $ }}}}
+        {{- include "tempo.volumes" $ | nindent 8 }}
   {{- if not $persistent }}
         - {name: data, emptyDir: {}}
   {{- else }}
@@ -157,6 +136,7 @@ metadata:
 spec:
   # For live-stores: one of both zones together.
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "tempo.selector" (list $ .) | nindent 6 }}
 {{- end }}

@@ -34,6 +34,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Renders {@code docker/helm}, and runs a process for each pod with the rendered arguments and
@@ -49,6 +50,8 @@ class HelmChartTest {
 
     private final List<Pod> pods = new ArrayList<>();
     private final Map<Pod, ChildJvm> processes = new LinkedHashMap<>();
+
+    private Path chart = Checkout.find("docker/helm/Chart.yaml").orElseThrow().getParent();
 
     private record Pod(String name, JsonNode template, int http, int grpc, int otlp) {}
 
@@ -117,6 +120,93 @@ class HelmChartTest {
                 .hasMessageContaining("needs config.ingest.kafka.address");
     }
 
+    @Test
+    void theBlocksAreLimitedByTheVolume() throws Exception {
+        render("");
+        assertThat(config(pods.getFirst())).contains("max_bytes: 14336MiB");
+        render("config: {backend_worker: {compaction: {max_bytes: 0}}}");
+        assertThat(config(pods.getFirst())).contains("max_bytes: 0");
+        installed(
+                Map.of("claim", Map.of("status", Map.of("capacity", Map.of("storage", "100Gi")))));
+        render("");
+        assertThat(config(pods.getFirst())).contains("max_bytes: 71680MiB");
+    }
+
+    @Test
+    void anUpgradeThatWouldDoHarmIsRefusedWithItsSteps() throws Exception {
+        render("");
+        installed(
+                Map.of(
+                        "config",
+                        objects.get("ConfigMap/t"),
+                        "workload",
+                        objects.get("StatefulSet/t-all")));
+        String peers = "mode: peers\nconfig: {storage: {trace: {backend: s3}}}\n";
+
+        assertThatThrownBy(() -> render(peers))
+                .hasMessageContainingAll(
+                        "--replicas=0", "copy the blocks", "confirmChange=peers/s3");
+        assertThatThrownBy(() -> render("persistence: {size: 40Gi}"))
+                .hasMessageContaining("--cascade=orphan");
+        assertThatThrownBy(() -> render("persistance: {size: 40Gi}"))
+                .hasMessageContaining("persistance");
+        render(peers + "confirmChange: peers/s3");
+        assertThat(pods).hasSize(3);
+    }
+
+    @Test
+    void theJobBeforeAnUpgradeFindsAMisspeltKey() throws Exception {
+        for (String key : List.of("log_level", "log_levl")) {
+            render("config: {server: {%s: warn}}".formatted(key));
+            Pod job = new Pod(key, objects.get("Job/t-verify").at("/spec/template"), 0, 0, 0);
+            try (ChildJvm process = start(job)) {
+                assertThat(process.awaitEnd())
+                        .as(process.output())
+                        .isEqualTo(key.equals("log_level") ? 0 : 1);
+            }
+        }
+    }
+
+    @Test
+    void podsAndPortsFollowTheValues() throws Exception {
+        render(
+                """
+                podSecurityContext: {fsGroup: null}
+                defaults: {memory: 3Gi, podLabels: {team: shop}}
+                config: {distributor: {receivers: {zipkin: {endpoint: "0.0.0.0:9411"}}}}
+                """);
+
+        JsonNode pod = pods.getFirst().template;
+        assertThat(pod.findValues("fsGroup")).isEmpty();
+        assertThat(pod.findValuesAsText("memory")).containsOnly("3Gi");
+        assertThat(pod.at("/metadata/labels/team").asText()).isEqualTo("shop");
+        for (String object : List.of("Service/t-otlp", "NetworkPolicy/t")) {
+            assertThat(objects.get(object).findValuesAsText("port"))
+                    .contains("4317", "4318", "9411");
+        }
+    }
+
+    /** Continues with a copy of the chart that finds these objects in place of a cluster's. */
+    private void installed(Map<String, ?> found) throws IOException {
+        Path copy = folder.resolve("chart");
+        try (Stream<Path> files = Files.walk(chart)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, copy.resolve(chart.relativize(file)));
+            }
+        }
+        Files.writeString(
+                copy.resolve("templates/_installed.tpl"),
+                "{{ define `tempo.installed` }} %s {{ end }}"
+                        .formatted(Json.MAPPER.writeValueAsString(found)));
+        chart = copy;
+    }
+
+    private String config(Pod pod) {
+        return objects.get("ConfigMap/" + pod.template.findValue("configMap").get("name").asText())
+                .at("/data/tempo.yaml")
+                .asText();
+    }
+
     private static String valuesWithServers(String mode) throws IOException {
         S3TestServer s3 = S3TestServer.shared();
         return """
@@ -135,7 +225,8 @@ class HelmChartTest {
     }
 
     private void render(String values) throws IOException, InterruptedException {
-        Path chart = Checkout.find("docker/helm/Chart.yaml").orElseThrow().getParent();
+        objects.clear();
+        pods.clear();
         Path file = Files.writeString(folder.resolve("values.yaml"), values);
         Path errors = folder.resolve("errors");
         Process helm =
@@ -178,7 +269,7 @@ class HelmChartTest {
         Path own = Files.createDirectory(folder.resolve(pod.name));
         String config =
                 Pattern.compile("([\\w-]+):9095")
-                        .matcher(objects.get("ConfigMap/t").at("/data/tempo.yaml").asText())
+                        .matcher(config(pod))
                         .replaceAll(
                                 service -> "127.0.0.1:" + behind(service.group(1)).getFirst().grpc)
                         .replace("port: 3200\n", "port: " + pod.http + "\n")
