@@ -1,10 +1,12 @@
 package io.tempo.querier.api;
 
+import com.google.protobuf.Message;
 import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.model.TenantId;
+import io.tempo.core.tempopb.SearchMetrics;
 import io.tempo.querier.frontend.Caller;
 
 import java.util.List;
@@ -42,5 +44,25 @@ record ApiCall(ServiceRequestContext ctx, HttpRequest request, List<TenantId> te
             }
             throw e;
         }
+    }
+
+    /**
+     * A reply without {@code metrics.additionalMetrics} in JSON, unless the client asks for it.
+     * Grafana's data source does not know that key, and refuses the whole answer.
+     */
+    Reply<? extends Message> withRequestedMetrics(Reply<? extends Message> reply)
+            throws ApiException {
+        if (parameters().bool("additionalMetrics", false)
+                || format() != ResponseFormat.JSON
+                || reply.unreadable().isEmpty()) {
+            return reply;
+        }
+        Message message = reply.message();
+        var field = message.getDescriptorForType().findFieldByName("metrics");
+        SearchMetrics metrics =
+                ((SearchMetrics) message.getField(field))
+                        .toBuilder().clearAdditionalMetrics().build();
+        return new Reply<>(
+                message.toBuilder().setField(field, metrics).build(), reply.unreadable());
     }
 }

@@ -36,7 +36,7 @@ final class MetricsApi {
         Caller caller = call.caller();
         return parameters.bool(Explained.PARAMETER, false)
                 ? explainedRange(parameters, caller).response(ResponseFormat.JSON)
-                : json(range(parameters, caller, PartialAnswers.unwanted()));
+                : json(call, range(parameters, caller, PartialAnswers.unwanted()));
     }
 
     /** Always answers in JSON, whatever is accepted, as clients expect. */
@@ -45,11 +45,12 @@ final class MetricsApi {
         Caller caller = call.caller();
         return parameters.bool(Explained.PARAMETER, false)
                 ? explainedInstant(parameters, caller).response(ResponseFormat.JSON)
-                : json(instant(parameters, caller, PartialAnswers.unwanted()));
+                : json(call, instant(parameters, caller, PartialAnswers.unwanted()));
     }
 
-    private static HttpResponse json(Reply<? extends Message> reply) {
-        return ResponseFormat.JSON.response(reply);
+    private static HttpResponse json(ApiCall call, Reply<? extends Message> reply)
+            throws ApiException {
+        return ResponseFormat.JSON.response(call.withRequestedMetrics(reply));
     }
 
     /**

@@ -58,7 +58,7 @@ final class TraceDiffApi {
                 diff(
                         side(question, "base"),
                         side(question, "compare"),
-                        format(question.path("format").asText()),
+                        format(Json.pathIgnoringCase(question, "format").asText()),
                         call.caller());
         return ResponseFormat.JSON.response(HttpData.ofUtf8(answer.toString()), List.of());
     }
@@ -106,12 +106,12 @@ final class TraceDiffApi {
     }
 
     private static Side side(JsonNode question, String role) {
-        JsonNode side = question.path(role);
+        JsonNode side = Json.pathIgnoringCase(question, role);
         return new Side(
                 role,
-                side.path("traceId").asText(),
-                side.path("start").asText(),
-                side.path("end").asText());
+                Json.pathIgnoringCase(side, "traceId").asText(),
+                Json.pathIgnoringCase(side, "start").asText(),
+                Json.pathIgnoringCase(side, "end").asText());
     }
 
     private Trace fetch(Side side, Caller caller) throws ApiException, InterruptedException {

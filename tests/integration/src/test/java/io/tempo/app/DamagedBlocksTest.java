@@ -75,7 +75,26 @@ class DamagedBlocksTest {
                     .contains(new UUID(2, 2).toString())
                     .contains(new UUID(3, 3).toString());
             JsonNode metrics = new ObjectMapper().readTree(search.body()).get("metrics");
-            assertThat(metrics.at("/additionalMetrics/failedJobs").asInt()).isPositive();
+            // The keys that Grafana's strict decoder knows.
+            assertThat(Golden.parse(search.body()).fieldNames()).toIterable().containsOnly("traces", "metrics");
+            assertThat(metrics.fieldNames())
+                    .toIterable()
+                    .isSubsetOf(
+                            "inspectedTraces",
+                            "inspectedBytes",
+                            "inspectedSpans",
+                            "totalBlocks",
+                            "totalBlockBytes",
+                            "totalJobs",
+                            "completedJobs");
+            JsonNode asked = Golden.parse(tempo.get(ALL + "&additionalMetrics=true").body());
+            assertThat(asked.at("/metrics/additionalMetrics/failedJobs").asInt()).isPositive();
+            for (String route : List.of("query", "query_range")) {
+                String path = "/api/metrics/%s?q=%s&%s";
+                HttpResponse<String> partial =
+                        tempo.get(path.formatted(route, TestTempo.encode("{} | rate()"), WINDOW));
+                assertThat(partial.body()).contains("PARTIAL").doesNotContain("additionalMetrics");
+            }
             assertThat(metrics.path("completedJobs").asInt())
                     .isLessThan(metrics.get("totalJobs").asInt());
 

@@ -72,7 +72,7 @@ class TraceDiffTest {
 
     private static String question(String base, String compare, String format) {
         return """
-        {"base":{"traceId":"%s"},"compare":{"traceId":"%s"},"format":"%s"}
+        {"base":{"traceId":"%s"},"Compare":{"traceID":"%s"},"format":"%s"}
         """
                 .formatted(base, compare, format);
     }

@@ -98,9 +98,13 @@ public final class McpServer<C> {
             }
             stateless = StatelessRevision.isUsed(method, params, headers);
             if (stateless) {
+                Optional<RpcException> malformed = StatelessRevision.missingMeta(params);
+                if (malformed.isPresent()) {
+                    return new Answer(400, false, Optional.of(failure(id, malformed.get())));
+                }
                 StatelessRevision.check(method, params, headers);
             }
-            ObjectNode result = result(method, params, caller);
+            ObjectNode result = result(method, params, caller, stateless);
             if (stateless) {
                 StatelessRevision.complete(method, result, serverInfo());
             }
@@ -130,13 +134,14 @@ public final class McpServer<C> {
         return request;
     }
 
-    private ObjectNode result(String method, JsonNode params, C caller) throws RpcException {
+    private ObjectNode result(String method, JsonNode params, C caller, boolean stateless)
+            throws RpcException {
         return switch (method) {
             case "server/discover" ->
                     description().set("supportedVersions", StatelessRevision.supported());
             case "ping" -> NODES.objectNode();
             case "tools/list" -> listTools();
-            case "tools/call" -> callTool(params, caller);
+            case "tools/call" -> callTool(params, caller, stateless);
             case "resources/list" -> listDocuments();
             case "resources/read" -> readDocument(params);
             case "resources/templates/list" -> {
@@ -208,7 +213,7 @@ public final class McpServer<C> {
         return result;
     }
 
-    private ObjectNode callTool(JsonNode params, C caller) throws RpcException {
+    private ObjectNode callTool(JsonNode params, C caller, boolean stateless) throws RpcException {
         String name = params.path("name").asText();
         Tool<C> tool = tools.get(name);
         if (tool == null) {
@@ -216,7 +221,16 @@ public final class McpServer<C> {
                     RpcException.INVALID_PARAMS,
                     "there is no tool " + quoted(name) + ": expected one of " + tools.keySet());
         }
-        Map<String, String> arguments = arguments(tool, params.path("arguments"));
+        Map<String, String> arguments;
+        try {
+            arguments = arguments(tool, params.path("arguments"));
+        } catch (RpcException e) {
+            // The stateless revision shows the mistake to the model, which can correct it.
+            if (stateless) {
+                return error(e.getMessage());
+            }
+            throw e;
+        }
         try {
             return content(tool.action().run(arguments, caller));
         } catch (InterruptedException e) {

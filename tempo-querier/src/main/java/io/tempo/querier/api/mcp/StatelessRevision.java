@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
@@ -34,6 +35,16 @@ final class StatelessRevision {
         return method.equals("server/discover")
                 || params.path("_meta").has(REVISION_KEY)
                 || REVISION.equals(headers.apply(REVISION_HEADER));
+    }
+
+    /** The error of a request that does not name its revision in the message. */
+    static Optional<RpcException> missingMeta(JsonNode params) {
+        return params.path("_meta").has(REVISION_KEY)
+                ? Optional.empty()
+                : Optional.of(
+                        new RpcException(
+                                RpcException.INVALID_PARAMS,
+                                "expected params._meta with " + REVISION_KEY));
     }
 
     /** Refuses another revision, and headers that tell a proxy something else than the body. */

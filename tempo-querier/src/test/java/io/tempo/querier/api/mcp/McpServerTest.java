@@ -77,6 +77,13 @@ class McpServerTest {
         assertThat(call("tools/list", meta).path("result").fieldNames())
                 .toIterable()
                 .contains("tools", "resultType", "ttlMs", "cacheScope");
+        String withoutMeta = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"tools/list\"}";
+        assertThat(server.answer(withoutMeta, headers::get, "Ada").status()).isEqualTo(400);
+
+        headers.putAll(Map.of("mcp-method", "tools/call", "mcp-name", "greet"));
+        JsonNode result = call("tools/call", "{\"name\":\"greet\"," + meta.substring(1)).path("result");
+        assertThat(result.path("isError").asBoolean()).isTrue();
+        assertThat(result.at("/content/0/text").asText()).contains("needs the argument who");
     }
 
     @Test
