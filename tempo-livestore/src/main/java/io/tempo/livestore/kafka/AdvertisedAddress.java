@@ -31,7 +31,10 @@ public final class AdvertisedAddress {
             host = listenAddress;
         }
         if (host.isEmpty()) {
-            host = own(ring);
+            host = own(ring, ring.enableInet6());
+            if (host.equals(LOOPBACK)) {
+                host = own(ring, true); // a network with IPv6 only
+            }
         }
         int port = ring.instancePort() > 0 ? ring.instancePort() : grpcPort;
         boolean bare = host.indexOf(':') >= 0 && !host.startsWith("[");
@@ -42,7 +45,7 @@ public final class AdvertisedAddress {
         return address.isEmpty() || address.equals("0.0.0.0") || address.equals("::");
     }
 
-    private static String own(LiveStoreConfig.Ring ring) {
+    private static String own(LiveStoreConfig.Ring ring, boolean inet6) {
         List<NetworkInterface> interfaces = new ArrayList<>();
         try {
             for (String name : ring.instanceInterfaceNames()) {
@@ -54,8 +57,9 @@ public final class AdvertisedAddress {
             interfaces.addAll(Collections.list(NetworkInterface.getNetworkInterfaces()));
             for (NetworkInterface candidate : interfaces) {
                 for (InetAddress address : Collections.list(candidate.getInetAddresses())) {
-                    if (candidate.isUp() && isReachable(address, ring.enableInet6())) {
-                        return address.getHostAddress();
+                    if (candidate.isUp() && isReachable(address, inet6)) {
+                        // The scope of an IPv6 address names an interface of this machine.
+                        return address.getHostAddress().replaceFirst("%.*", "");
                     }
                 }
             }

@@ -94,7 +94,6 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     private volatile boolean crash;
     private volatile BooleanSupplier leaves = () -> false;
     private int asked;
-    private Instant lagToldAt = Instant.MIN;
 
     /**
      * @param advertisedAddress host:port at which queriers reach this process by gRPC; see {@link
@@ -368,10 +367,9 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
                         .map(p -> MultiGauge.Row.of(Tags.of("partition", p.toString()), () -> 1))
                         .toList());
         Instant now = clock.instant();
-        if (interval.isZero() || now.isBefore(lagToldAt.plus(interval))) {
+        if (interval.isZero()) {
             return;
         }
-        lagToldAt = now;
         for (OwnedPartition partition : owned) {
             ReadProgress progress = partition.log().progress();
             if (progress.position() >= 0 && progress.end() >= 0) {

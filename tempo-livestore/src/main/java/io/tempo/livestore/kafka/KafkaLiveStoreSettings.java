@@ -103,7 +103,7 @@ record KafkaLiveStoreSettings(
      */
     Map<String, Object> consumer(int partitions) {
         Map<String, Object> map = KafkaClientSettings.reader(kafka, group);
-        map.put(CommonClientConfigs.CLIENT_ID_CONFIG, member.clientId());
+        map.put(CommonClientConfigs.CLIENT_ID_CONFIG, member.clientId(kafka.clientId()));
         KafkaClientSettings.join(map, member.instance());
         int session = Math.toIntExact(sessionTimeout.toMillis());
         map.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, session);

@@ -58,11 +58,12 @@ final class LogWatch {
      * @throws KafkaException if Kafka does not answer
      */
     void forgetFormerAddress() throws InterruptedException {
+        String clientId = settings.member().clientId(settings.kafka().clientId());
         for (MemberDescription member : admin.members(settings.group())) {
-            if (isOurs(member) && !member.clientId().equals(settings.member().clientId())) {
+            if (isOurs(member) && !member.clientId().equals(clientId)) {
                 LOG.info(
                         "{} replaces its earlier group member {}",
-                        settings.member().clientId(),
+                        clientId,
                         member.clientId());
                 admin.removeMember(settings.group(), settings.member().instance());
             }

@@ -232,7 +232,7 @@ final class KafkaKit implements AutoCloseable {
                     address: %s
                     topic: %s
                     auto_create_topic_enabled: false
-                    consumer_group_lag_metric_update_interval: 100ms
+                    consumer_group_lag_metric_update_interval: 1h
                 block_builder:
                   consume_cycle_duration: 1s
                 live_store:

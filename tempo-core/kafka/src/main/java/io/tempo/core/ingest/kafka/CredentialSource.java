@@ -65,7 +65,7 @@ record CredentialSource(
             throw new IOException(this + ": " + FileFailure.describe(e), e);
         }
         for (String field : required) {
-            if (json.path(field).asText("").isEmpty()) {
+            if (Json.pathIgnoringCase(json, field).asText("").isEmpty()) {
                 throw new IOException(this + ": expected a JSON object with the field " + field);
             }
         }

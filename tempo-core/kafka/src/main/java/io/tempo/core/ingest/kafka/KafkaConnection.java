@@ -4,6 +4,7 @@ import io.tempo.core.config.IngestConfig;
 
 import org.apache.kafka.clients.producer.BufferExhaustedException;
 import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.AuthenticationException;
@@ -44,11 +45,13 @@ final class KafkaConnection implements AutoCloseable {
     static final class Link {
 
         private final Producer<byte[], byte[]> producer;
+        private final int batchBytes;
 
         /** Those that there were when their leaders were last asked. */
         private volatile int partitions;
 
-        private Link(Producer<byte[], byte[]> producer, int partitions) {
+        private Link(Producer<byte[], byte[]> producer, int batchBytes, int partitions) {
+            this.batchBytes = batchBytes;
             this.producer = producer;
             this.partitions = partitions;
         }
@@ -65,6 +68,7 @@ final class KafkaConnection implements AutoCloseable {
     private final KafkaClients clients;
     private final IngestConfig.Kafka kafka;
     private final Map<String, Object> settings;
+    private final long bufferBytes;
     private final Thread connector;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -84,6 +88,7 @@ final class KafkaConnection implements AutoCloseable {
     KafkaConnection(KafkaClients clients, IngestConfig.Kafka kafka, long bufferBytes) {
         this.clients = clients;
         this.kafka = kafka;
+        this.bufferBytes = bufferBytes;
         settings = ProducerSettings.of(kafka, bufferBytes);
         connector = Thread.ofVirtual().name("span-log-connector").start(this::keepConnected);
     }
@@ -209,10 +214,15 @@ final class KafkaConnection implements AutoCloseable {
                     changed.await(RETRY_MILLIS, TimeUnit.MILLISECONDS);
                 } else if (link == had) {
                     link = made;
+                    if (had != null && made != had) {
+                        Thread.startVirtualThread(had.producer::close);
+                    }
                     heardNanos = System.nanoTime();
                     if (!doubtful) { // by a failure that may be newer than the answer
                         problem = null;
                     }
+                } else if (made != had) {
+                    made.producer.close(Duration.ZERO);
                 }
             }
         } catch (InterruptedException | InterruptException e) {
@@ -227,12 +237,14 @@ final class KafkaConnection implements AutoCloseable {
         try (AdminSession session = new AdminSession(clients, kafka)) {
             SpanLogTopic topic = SpanLogTopic.ensure(session.admin(), kafka);
             topic.awaitLeaders(session.admin(), kafka);
-            if (had != null) {
+            int batchBytes = ProducerSettings.batchBytes(kafka, bufferBytes, topic.partitions());
+            // With many more partitions, the batches of the old producer would exhaust its buffer.
+            if (had != null && had.batchBytes <= 4 * batchBytes) {
                 had.partitions = topic.partitions();
                 return had;
             }
             log.info("the span log is topic {}: {}", kafka.topic(), topic);
-            return new Link(producer(), topic.partitions());
+            return new Link(producer(batchBytes), batchBytes, topic.partitions());
         } catch (ExecutionException e) {
             problem(describe(e.getCause()));
         } catch (TimeoutException e) {
@@ -244,7 +256,8 @@ final class KafkaConnection implements AutoCloseable {
     }
 
     /** A producer that knows the topic, so that the first push does not wait for that. */
-    private Producer<byte[], byte[]> producer() {
+    private Producer<byte[], byte[]> producer(int batchBytes) {
+        settings.put(ProducerConfig.BATCH_SIZE_CONFIG, batchBytes);
         Producer<byte[], byte[]> producer = clients.producer(settings);
         try {
             producer.partitionsFor(kafka.topic());

@@ -52,6 +52,15 @@ public record LiveStoreMember(String instance, String zone, String address) {
         return String.join(String.valueOf(SEPARATOR), PREFIX, instance, zone, address);
     }
 
+    /**
+     * The same with a configured client id, in which WarpStream looks for options between commas.
+     * It follows the zone, where earlier versions tolerate it.
+     */
+    public String clientId(String configured) {
+        String options = configured.isEmpty() ? "" : ',' + configured.replace(SEPARATOR, '_') + ',';
+        return new LiveStoreMember(instance, zone + options, address).clientId();
+    }
+
     /** The live-store whose consumer has a client id; empty if it is not one of a live-store. */
     public static Optional<LiveStoreMember> parse(String clientId) {
         String[] parts = clientId.split(String.valueOf(SEPARATOR), -1);
@@ -59,7 +68,8 @@ public record LiveStoreMember(String instance, String zone, String address) {
             return Optional.empty();
         }
         try {
-            return Optional.of(new LiveStoreMember(parts[1], parts[2], parts[3]));
+            String zone = parts[2].replaceFirst(",.*,$", "");
+            return Optional.of(new LiveStoreMember(parts[1], zone, parts[3]));
         } catch (IllegalArgumentException notOurs) {
             return Optional.empty();
         }

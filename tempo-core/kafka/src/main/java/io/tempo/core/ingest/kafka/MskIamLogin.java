@@ -69,9 +69,9 @@ public final class MskIamLogin extends IAMClientCallbackHandler {
     @Override
     protected void handleCallback(AWSCredentialsCallback callback) throws IOException {
         JsonNode now = source.read("AccessKey", "SecretKey");
-        String key = now.get("AccessKey").asText();
-        String secret = now.get("SecretKey").asText();
-        String session = now.path("SessionToken").asText("");
+        String key = Json.pathIgnoringCase(now, "AccessKey").asText();
+        String secret = Json.pathIgnoringCase(now, "SecretKey").asText();
+        String session = Json.pathIgnoringCase(now, "SessionToken").asText("");
         callback.setAwsCredentials(
                 session.isEmpty()
                         ? AwsBasicCredentials.create(key, secret)

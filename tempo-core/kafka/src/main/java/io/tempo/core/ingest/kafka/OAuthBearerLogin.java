@@ -84,12 +84,16 @@ public final class OAuthBearerLogin implements AuthenticateCallbackHandler {
                 case OAuthBearerTokenCallback asked -> {
                     JsonNode now = source.read("token");
                     extensions.clear();
-                    now.path("extensions")
+                    Json.pathIgnoringCase(now, "extensions")
                             .forEachEntry((name, value) -> extensions.put(name, value.asText()));
                     // Only the value is sent; the broker says when to sign in again.
                     asked.token(
                             new BasicOAuthBearerToken(
-                                    now.get("token").asText(), Set.of(), Long.MAX_VALUE, "", null));
+                                    Json.pathIgnoringCase(now, "token").asText(),
+                                    Set.of(),
+                                    Long.MAX_VALUE,
+                                    "",
+                                    null));
                 }
                 case SaslExtensionsCallback asked ->
                         asked.extensions(new SaslExtensions(extensions));

@@ -13,8 +13,13 @@ final class ProducerSettings {
     /** How long a batch waits for more records; a push waits as long. */
     private static final int LINGER_MILLIS = 10;
 
-    /** What the client allocates for each partition with records; larger records get their own. */
-    private static final int BATCH_BYTES = 64 << 10;
+    private static final int MIN_BATCH_BYTES = 64 << 10;
+
+    /** Below the limit that brokers have for a batch by default. */
+    private static final int MAX_BATCH_BYTES = 1_000_000;
+
+    /** Five in flight and one being filled, with room for a backlog and for more partitions. */
+    private static final int BATCHES_PER_PARTITION = 32;
 
     private ProducerSettings() {}
 
@@ -36,7 +41,6 @@ final class ProducerSettings {
         settings.put(ProducerConfig.ACKS_CONFIG, "all");
         settings.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true);
         settings.put(ProducerConfig.LINGER_MS_CONFIG, LINGER_MILLIS);
-        settings.put(ProducerConfig.BATCH_SIZE_CONFIG, BATCH_BYTES);
         RecordSizes sizes = RecordSizes.of(kafka);
         settings.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, sizes.request());
         // the client takes no record that is larger than its whole buffer
@@ -55,5 +59,15 @@ final class ProducerSettings {
                 ProducerConfig.COMPRESSION_TYPE_CONFIG,
                 compression.isEmpty() ? "lz4" : compression);
         return settings;
+    }
+
+    /**
+     * The size of a batch, which the client allocates whole. A partition carries five batches in
+     * one round trip, so slow brokers need large ones.
+     */
+    static int batchBytes(IngestConfig.Kafka kafka, long bufferBytes, int partitions) {
+        long share = bufferBytes / BATCHES_PER_PARTITION / partitions;
+        return Math.clamp(
+                Math.min(share, RecordSizes.of(kafka).record()), MIN_BATCH_BYTES, MAX_BATCH_BYTES);
     }
 }

@@ -42,4 +42,13 @@ class LiveStoreMemberTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("host:port");
     }
+
+    @Test
+    void aConfiguredClientIdIsKept() {
+        LiveStoreMember member = new LiveStoreMember("a-0", "a", "host:9095");
+        String id = member.clientId("ws_az=eu-1a,ws_host_override=agent");
+
+        assertThat(id.split(",")).contains("ws_az=eu-1a", "ws_host_override=agent");
+        assertThat(LiveStoreMember.parse(id)).contains(member);
+    }
 }

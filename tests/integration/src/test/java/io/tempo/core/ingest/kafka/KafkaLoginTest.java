@@ -59,7 +59,7 @@ class KafkaLoginTest {
     }
 
     private static String json(long secondsLeft) {
-        return "{\"token\": \"%s\", \"extensions\": {\"pool\": \"a\"}}"
+        return "{\"Token\": \"%s\", \"Extensions\": {\"pool\": \"a\"}}"
                 .formatted(token(secondsLeft));
     }
 
