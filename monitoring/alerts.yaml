@@ -88,6 +88,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot write or upload blocks"
+      - alert: TempoDiskNearlyFull
+        expr: >-
+          tempo_disk_used_ratio > 0.85
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is more than 85% full"
+      - alert: TempoWriteAheadLogDamaged
+        expr: >-
+          increase(tempo_live_store_wal_damages_total[1h]) > 0
+          or (tempo_live_store_wal_damages_total > 0 unless tempo_live_store_wal_damages_total offset 1h)
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} found damage in its write-ahead log, and may have lost spans"
       - alert: TempoQueriesFailing
         expr: >-
           sum by (job) (rate(tempo_request_duration_seconds_count{route=~".*api_(v2_)?(traces|search|metrics).*", route!~"querier_.*", status_code=~"5.."}[5m]))
@@ -106,10 +120,11 @@ groups:
       - alert: TempoBlockListFailing
         expr: >-
           sum by (job, tenant) (increase(tempodb_blocklist_poll_errors_total[15m])) > 0
+          or sum by (job) (increase(tempo_periodic_task_failures_total{task="blocklist-poller"}[15m])) > 0
         for: 20m
         labels: {severity: critical}
         annotations:
-          summary: "The blocks of tenant {{ $labels.tenant }} cannot be listed"
+          summary: "The blocks of {{ with $labels.tenant }}tenant {{ . }}{{ else }}all tenants{{ end }} cannot be listed"
       - alert: TempoNoActiveScheduler
         expr: >-
           max by (job) (tempo_backend_scheduler_active) == 0

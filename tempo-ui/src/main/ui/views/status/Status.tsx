@@ -124,8 +124,7 @@ export function Status() {
       {failure !== undefined && <Problem failure={failure} />}
       {state && (
         <section class="state">
-          <h1 class={state.unready ? 'unready' : 'ready'}>{state.unready ? 'Not ready' : 'Ready'}</h1>
-          {state.unready && <pre>{state.unready}</pre>}
+          <Health report={state} />
           <p>{`Version ${state.version}`}</p>
           {state.peers && <Instances peers={state.peers} />}
           {state.disks && <Disks disks={state.disks} />}
@@ -148,6 +147,23 @@ export function Status() {
   );
 }
 
+function Health({ report: { unready, parts = [] } }: { report: Report }) {
+  const failing = parts.filter(([, , reason]) => reason);
+  const ready = failing.length > 0 ? 'Ready, with problems' : 'Ready';
+  return (
+    <>
+      <h1 class={unready || failing.length > 0 ? 'unready' : 'ready'}>{unready ? 'Not ready' : ready}</h1>
+      {unready && <pre>{unready}</pre>}
+      {failing.map(([name, , reason]) => (
+        <p>
+          <strong class="wrongs">{name}</strong>
+          {`: ${reason}`}
+        </p>
+      ))}
+    </>
+  );
+}
+
 function Components({ parts }: { parts: Part[] }) {
   const running = parts.filter(([, status]) => status === 'Running').length;
   return (
@@ -155,11 +171,10 @@ function Components({ parts }: { parts: Part[] }) {
       <summary>{`${running} of ${count(parts.length, 'component')} running`}</summary>
       <table>
         <tbody>
-          {parts.map(([name, status, reason]) => (
+          {parts.map(([name, status]) => (
             <tr>
               <th scope="row">{name}</th>
               <td class={status === 'Running' ? 'fine' : 'wrong'}>{status}</td>
-              <td>{reason}</td>
             </tr>
           ))}
         </tbody>

@@ -104,5 +104,9 @@ final class Server {
         companion.stopped();
         log.info("stopped");
         failure.ifPresent(reason -> System.err.println("error running tempo: " + reason));
+        if (failure.isEmpty() && process.failure().isDone()) {
+            // Spans remain. Only a halt can change the exit code that the signal has set.
+            Runtime.getRuntime().halt(1);
+        }
     }
 }

@@ -73,7 +73,7 @@ final class DiskGuard {
         return usable - bytes >= reserve
                 ? Optional.empty()
                 : Optional.of(
-                        "the disk of the write-ahead log has less than %,d bytes left"
+                        "the disk of the write-ahead log has less than %,d bytes left; enlarge it, or, if the blocks are on it too, set backend_worker.compaction.max_bytes"
                                 .formatted(reserve));
     }
 }

@@ -43,6 +43,9 @@ import java.util.function.Predicate;
 public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LiveStore.class);
+    /** How long a stop tries to store all spans. Deployments allow it 90 seconds. */
+    public static final Duration STOP_TIME = Duration.ofSeconds(75);
+
     private static final Duration RETRY_SOON = Duration.ofSeconds(1);
     private static final Duration RETRY_LATER = Duration.ofSeconds(10);
 
@@ -73,6 +76,9 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     private LocalBlocks blocks;
     private SegmentCompleter completer;
     private volatile boolean running;
+
+    /** Why the last upload failed; null if it succeeded. */
+    private volatile String uploadFailure;
 
     /**
      * Where finished blocks go.
@@ -206,6 +212,11 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         return recovery == null
                 ? Optional.of("the live-store is starting")
                 : recovery.unreadyReason();
+    }
+
+    /** Why spans do not reach object storage; empty if they do. */
+    public Optional<String> problem() {
+        return Optional.ofNullable(uploadFailure);
     }
 
     // ---- taking requests ----
@@ -365,6 +376,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             }
             Instant now = context.clock().instant();
             sharing.published(tenant.id(), id, now);
+            uploadFailure = null;
             if (earlier == EarlierUpload.SUPERSEDES) {
                 discardSuperseded(tenant, block, now);
                 return;
@@ -381,7 +393,9 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                 return;
             }
             metrics.failedFlushes.increment();
-            Duration wait = block.retry.postpone(context.clock().instant());
+            uploadFailure = "blocks cannot be stored, and wait on the disk: " + e.getMessage();
+            Duration backoff = block.retry.postpone(context.clock().instant());
+            Duration wait = running ? backoff : RETRY_SOON;
             LOG.error(
                     "Cannot copy block {} of tenant {} to object storage, will retry in {} s: {}",
                     id,
@@ -566,7 +580,15 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             // Segments that were cut before the flush may have carried traces over to new heads.
             tenants.all().forEach(tenant -> tenant.cut(CutReason.IMMEDIATE));
             submitDue();
-            return awaitIdle(Duration.ofNanos(deadline - System.nanoTime()));
+            while (awaitIdle(Duration.ofNanos(deadline - System.nanoTime()))) {
+                boolean stored = tenants.all().stream().allMatch(t -> t.unstored().isEmpty());
+                if (stored || !timers || deadline - System.nanoTime() < RETRY_SOON.toNanos()) {
+                    return true;
+                }
+                Thread.sleep(RETRY_SOON);
+                flush();
+            }
+            return false;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
@@ -604,14 +626,9 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         }
     }
 
-    /** Stops, with 8 seconds for what is left to do. */
+    /** Stops within {@link #STOP_TIME}. */
     @Override
     public void close() {
-        if (!stop(Duration.ofSeconds(8))) {
-            LOG.warn(
-                    "Some spans are not in object storage yet. Keep {}: the next start will"
-                            + " flush them",
-                    settings.walPath());
-        }
+        stop(STOP_TIME);
     }
 }

@@ -45,9 +45,6 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     private static final Logger LOG = LoggerFactory.getLogger(PeerLiveStore.class);
     private static final int PARALLEL_REQUESTS = 32;
 
-    /** Giving up early gains nothing: answers are then partial, as after a kill. */
-    private static final Duration DRAIN_TIME = Duration.ofSeconds(60);
-
     /** A head that keeps more of the log alive is cut, which bounds the work of a takeover. */
     private static final long MAX_LOG_BYTES = 1L << 30;
 
@@ -100,7 +97,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                     scratch,
                     keptAfterCopy,
                     LogPacing.every(logInterval),
-                    DRAIN_TIME,
+                    LiveStore.STOP_TIME,
                     PARALLEL_REQUESTS,
                     true);
         }

@@ -23,17 +23,14 @@ import java.util.function.BooleanSupplier;
 public final class SecondWriterCheck implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SecondWriterCheck.class);
 
-    /** In a folder, a lease ends with its process. */
-    private static final Duration FOLDER_DELAY = Duration.ofSeconds(15);
-
-    /** In a bucket, the lease of a killed process lasts for another minute. */
-    private static final Duration BUCKET_DELAY = Duration.ofSeconds(90);
+    private static final Duration INTERVAL = Duration.ofSeconds(15);
 
     private final PeriodicTask task;
 
     // For the thread of the task.
     private boolean checked;
     private boolean warned;
+    private Optional<SharedState.Holder> lastSeen = Optional.empty();
 
     /**
      * Starts to watch.
@@ -48,28 +45,38 @@ public final class SecondWriterCheck implements AutoCloseable {
                         "cannot check for a second writer",
                         metrics,
                         () -> check(store, self, hasLease.getAsBoolean()));
-        task.start(store.locks().isPresent() ? FOLDER_DELAY : BUCKET_DELAY);
+        task.start(INTERVAL);
     }
 
     private void check(ObjectStore store, String self, boolean hasLease) throws IOException {
         if (warned || (checked && hasLease)) {
             return;
         }
-        Optional<String> warning = warning(store, self);
+        Optional<String> warning = warning(store, self, lastSeen);
+        lastSeen = holder(store, self);
         warning.ifPresent(text -> LOG.warn("{}", text));
         warned = warning.isPresent();
         checked = true;
     }
 
-    static Optional<String> warning(ObjectStore store, String self) throws IOException {
+    static Optional<SharedState.Holder> holder(ObjectStore store, String self) throws IOException {
+        return new SharedState(store, BackendScheduler.STATE, self, Clock.systemUTC())
+                .lastRenewal();
+    }
+
+    /** In a bucket, a holder counts only if it has renewed its lease since it was seen before. */
+    static Optional<String> warning(
+            ObjectStore store, String self, Optional<SharedState.Holder> before)
+            throws IOException {
         if (Peer.hasMembers(store)) {
             return Optional.of(
                     "instances with peers.enabled use this store, or have ended without flushing"
                             + " their spans. Set peers.enabled: true here too; until then answers"
                             + " lack their recent spans");
         }
-        return new SharedState(store, BackendScheduler.STATE, self, Clock.systemUTC())
-                .currentHolder()
+        return holder(store, self)
+                .filter(now -> now.renewals().isEmpty() || !now.equals(before.orElse(now)))
+                .map(SharedState.Holder::name)
                 .filter(holder -> !holder.equals(self))
                 .map(
                         holder ->

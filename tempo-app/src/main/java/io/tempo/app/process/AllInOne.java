@@ -71,6 +71,7 @@ final class AllInOne implements Composition {
         // The next start does what the worker has begun: this end must not wait for it.
         BackendWorker worker = BackendParts.worker(shell, store, scheduler, Duration.ZERO);
         shell.intake("backend-worker", worker);
+        DiskWatch.add(shell);
         shell.addDownscaleHooks();
         intake = new Intake(shell);
         shell.listen();

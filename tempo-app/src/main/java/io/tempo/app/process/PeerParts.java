@@ -37,9 +37,6 @@ import io.tempo.querier.remote.LiveStoreServer;
 import io.tempo.querier.remote.PeerJobs;
 import io.tempo.querier.remote.SpreadScans;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
@@ -50,7 +47,7 @@ import java.util.UUID;
  * flushes its blocks and leaves, and answers other instances until they know these blocks.
  */
 final class PeerParts implements RecentParts {
-    private static final Logger LOG = LoggerFactory.getLogger(PeerParts.class);
+
     private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
 
     /** Jobs that wait for other instances, beside those that keep the processors busy. */
@@ -124,6 +121,7 @@ final class PeerParts implements RecentParts {
                 "live-store",
                 this::leave,
                 () -> store.liveStore().flatMap(LiveStore::unreadyReason));
+        shell.showProblem("live-store", () -> store.liveStore().flatMap(LiveStore::problem));
         ownSpans = GeneratorPart.tap(shell, store, directory.suffix());
         shell.<AutoCloseable>intake("peers", peer::stopAccepting, peer::unreadyReason);
         shell.grpc(
@@ -255,7 +253,8 @@ final class PeerParts implements RecentParts {
         try {
             peer.leave();
         } catch (IOException e) {
-            LOG.warn("stopping without having left the other instances: {}", e.getMessage());
+            shell.stoppedIncompletely(
+                    "stopping without having left the other instances: " + e.getMessage());
         }
     }
 }

@@ -16,6 +16,7 @@ import io.tempo.app.status.PartitionPages;
 import io.tempo.app.status.StatusPages;
 import io.tempo.app.status.TenantLabelLimit;
 import io.tempo.core.auth.InternalToken;
+import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
@@ -216,6 +217,17 @@ final class Shell implements AutoCloseable {
         return part;
     }
 
+    /** As {@link Readiness#showProblem}. */
+    void showProblem(String name, Supplier<Optional<String>> problem) {
+        readiness.showProblem(name, problem);
+    }
+
+    /** Reports that the stop leaves spans outside the store, so that the exit code is not 0. */
+    void stoppedIncompletely(String reason) {
+        log.error("{}", reason);
+        failure.complete(reason);
+    }
+
     private Readiness.Service running(String name, Supplier<Optional<String>> unready) {
         Readiness.Service service = readiness.service(name, unready);
         service.set(Readiness.State.RUNNING);
@@ -287,6 +299,12 @@ final class Shell implements AutoCloseable {
         if (!config().redactionEnabled()) {
             Security.refuseRedactions(listeners.http(), config().httpApiPrefix());
             Security.refuseRedactions(listeners.grpc(), config().httpApiPrefix());
+        }
+        if (config().queryFrontend().mcpServer().enabled()) {
+            String mcp = config().httpApiPrefix() + "/api/mcp";
+            config().auth()
+                    .flatMap(AuthConfig::oidc)
+                    .ifPresent(oidc -> ProtectedResource.register(http(), mcp, oidc.issuer()));
         }
         http().decorator(startup);
         listening = true;

@@ -11,6 +11,7 @@ import io.tempo.querier.frontend.JobQueue;
 import io.tempo.querier.frontend.RecentSource;
 
 import java.io.IOException;
+import java.nio.file.Path;
 
 /** The recent data of a process without peers: one live store, called directly. */
 final class SingleProcessParts implements RecentParts {
@@ -43,7 +44,9 @@ final class SingleProcessParts implements RecentParts {
                 backend.list(),
                 queue,
                 metrics);
-        shell.intake("live-store", liveStore, liveStore::unreadyReason);
+        shell.<AutoCloseable>intake(
+                "live-store", () -> stop(shell, settings.walPath()), liveStore::unreadyReason);
+        shell.showProblem("live-store", liveStore::problem);
         sink = GeneratorPart.tap(shell, liveStore, "");
         shell.onStart("recovering the live-store's folder", liveStore::start);
     }
@@ -61,5 +64,13 @@ final class SingleProcessParts implements RecentParts {
     @Override
     public int distributors() {
         return 1;
+    }
+
+    private void stop(Shell shell, Path folder) {
+        if (!liveStore.stop(LiveStore.STOP_TIME)) {
+            shell.stoppedIncompletely(
+                    "some spans are not in object storage yet. Keep %s: the next start will flush them"
+                            .formatted(folder));
+        }
     }
 }

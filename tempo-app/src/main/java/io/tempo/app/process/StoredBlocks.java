@@ -2,8 +2,12 @@ package io.tempo.app.process;
 
 import com.google.common.base.Suppliers;
 
+import io.tempo.core.config.Config;
+import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.StorageConfig;
+import io.tempo.core.config.Target;
 import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -11,6 +15,7 @@ import io.tempo.core.storage.blocks.PollSettings;
 import io.tempo.core.tasks.PeriodicTask;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -26,7 +31,7 @@ final class StoredBlocks {
         ProcessMemory memory = shell.memory();
         BlockStore store =
                 new BlockStore(
-                        ObjectStores.open(shell.config().storage().trace(), shell.metrics()),
+                        objects(shell),
                         memory.bytes(MemoryShare.READER_CACHE),
                         memory.bytes(MemoryShare.BLOOM_CACHE),
                         new ColumnCache(memory.bytes(MemoryShare.COLUMN_CACHE)));
@@ -35,6 +40,19 @@ final class StoredBlocks {
         memory.addCache(MemoryShare.COLUMN_CACHE, store.columns()::resize);
         store.bindMetrics(shell.metrics());
         return shell.serving("store", store);
+    }
+
+    /** Only a single process can accept spans without its bucket. */
+    private static ObjectStore objects(Shell shell) throws IOException {
+        Config config = shell.config();
+        StorageConfig.Trace trace = config.storage().trace();
+        if (config.target() != Target.ALL
+                || config.peers().enabled()
+                || trace.kind() == StorageBackend.LOCAL) {
+            return ObjectStores.open(trace, shell.metrics());
+        }
+        Path note = config.liveStore().wal().path().resolve("last-bucket");
+        return AwaitedBucket.connect(trace, note, shell.metrics());
     }
 
     /** As {@link #open}, for a process that does not {@link #poll} but caches what it reads. */
@@ -73,6 +91,7 @@ final class StoredBlocks {
         Supplier<Long> bytes = Suppliers.memoizeWithExpiration(blocks::memoryBytes, Duration.ofSeconds(10));
         shell.memory().pool().count("block_list", bytes::get);
         shell.onStart("reading the list of blocks", poller::start);
+        shell.showProblem("blocklist-poller", poller::problem);
         PeriodicTask ownFolders =
                 new PeriodicTask(
                         "own-folders",

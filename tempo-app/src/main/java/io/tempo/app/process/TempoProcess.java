@@ -105,6 +105,7 @@ public final class TempoProcess implements AutoCloseable {
      * @param onStall runs when the JVM has spent a minute almost only in garbage collection
      */
     public void watchHeap(Runnable onStall) {
+        CollectorCheck.warn();
         shell.memory().watchHeap(onStall);
     }
 

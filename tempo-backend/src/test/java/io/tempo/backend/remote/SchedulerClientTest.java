@@ -200,6 +200,7 @@ class SchedulerClientTest {
                 100,
                 List.of(),
                 1,
-                List.of(new UUID(1, number)));
+                List.of(new UUID(1, number)),
+                List.of());
     }
 }

@@ -106,7 +106,8 @@ class ManyBlocksTest {
                 100,
                 List.of(),
                 1,
-                lineage.replaces());
+                lineage.replaces(),
+                List.of());
     }
 
     @Test

@@ -50,6 +50,7 @@ final class BlockMetaCodec {
                 .setCompactionLevel(meta.compactionLevel())
                 .setTotalRecords(meta.totalRecords())
                 .setBloomShards(meta.bloomShards())
+                .addAllBloomChecksums(meta.bloomChecksums())
                 .setFooterSize(meta.footerSize())
                 .setReplicationFactor(meta.replicationFactor())
                 .setDedicatedColumns(listed(WRITTEN.get(meta.dedicatedColumns()), job))
@@ -91,7 +92,9 @@ final class BlockMetaCodec {
                 meta.getBloomShards(),
                 meta.getFooterSize(),
                 READ.get(job.getDedicatedColumns(meta.getDedicatedColumns())),
-                meta.getReplicationFactor());
+                meta.getReplicationFactor(),
+                List.of(),
+                meta.getBloomChecksumsList());
     }
 
     private static Instant time(long seconds, int nanos) {

@@ -143,7 +143,8 @@ class SourcesTest {
                 200,
                 List.of(),
                 1,
-                List.of(replaces));
+                List.of(replaces),
+                List.of());
     }
 
     @Test

@@ -136,6 +136,7 @@ class SpreadScansTest {
                         1,
                         List.of(),
                         1,
+                        List.of(),
                         List.of());
         return new Job(tenant, FrontendKit.search("{}", 1), new Scope.StoredBlock(meta, 0, 1));
     }

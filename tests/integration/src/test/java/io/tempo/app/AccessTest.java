@@ -67,6 +67,7 @@ final class AccessTest {
                             "\\w+ /(ready|status/version|grpc.health.v1.Health/Check)",
                             Access.OPEN),
                     Map.entry("\\w+ /(ui|ui/|ui/x|)|DELETE /ui/session", Access.OPEN),
+                    Map.entry("GET /.well-known/oauth-protected-resource.*", Access.OPEN),
                     Map.entry("GET /metrics", Access.METRICS),
                     Map.entry("\\w+ /(api/redactions.*|.*/SubmitRedaction)", Access.ADMIN),
                     Map.entry("(POST|PATCH|DELETE) /api/overrides", Access.ADMIN),
@@ -395,5 +396,19 @@ final class AccessTest {
             return "unauthenticated";
         }
         return headers.status().code() == 403 || grpcStatus.equals("7") ? "forbidden" : "admitted";
+    }
+
+    @Test
+    void aClientOfMcpFindsTheIssuer() throws Exception {
+        int port = startAll(auth).httpPort();
+        String path = "/.well-known/oauth-protected-resource/api/mcp";
+
+        assertThat(
+                        call(port, HttpMethod.POST, "/api/mcp", "nobody", "")
+                                .headers()
+                                .get("www-authenticate"))
+                .contains("resource_metadata=\"http://", port + path);
+        assertThat(call(port, HttpMethod.GET, path, "nobody", "").contentUtf8())
+                .contains(issuer.url(), port + "/api/mcp");
     }
 }

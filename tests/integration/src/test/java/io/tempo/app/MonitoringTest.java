@@ -53,6 +53,7 @@ final class MonitoringTest {
     /** Series that need a failure or a feature that this cluster does not have. */
     private static final Set<String> ABSENT =
             Set.of(
+                    "tempo_disk_used_ratio",
                     "tempodb_blocklist_poll_errors_total",
                     "tempo_auth_tokens_last_reload_successful");
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.app.process.StartException;
+import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.S3Faults;
 import io.tempo.core.testing.S3Faults.Fate;
 import io.tempo.core.testing.S3TestServer;
@@ -111,6 +112,34 @@ class S3StorageTest {
             assertThat(harmed.get()).isPositive();
             assertFound(load, folder.resolve("second"), faults.port());
         }
+    }
+
+    @Test
+    void aRestartAndAStopOutlastAnOutage() throws Exception {
+        Load load = new Load(5);
+        try (S3Faults faults = new S3Faults(server.port())) {
+            start(folder.resolve("first"), faults.port()).close();
+            faults.when(_ -> Fate.SLOW_DOWN);
+            try (TestTempo tempo = start(folder.resolve("first"), faults.port());
+                    TempoClient client = tempo.client()) {
+                load.send(client);
+                Eventually.passes(
+                        "the status names the failing work",
+                        () ->
+                                assertThat(tempo.get("/status/services").body())
+                                        .contains("cannot be stored", "cannot be listed"));
+                assertThat(tempo.get("/ready").statusCode()).isEqualTo(200);
+
+                // The first upload of the stop fails with all ten of its attempts.
+                AtomicInteger uploads = new AtomicInteger();
+                faults.when(
+                        r ->
+                                r.path().contains("data.parquet") && uploads.incrementAndGet() <= 10
+                                        ? Fate.SLOW_DOWN
+                                        : Fate.PASSES);
+            }
+        }
+        assertFound(load, folder.resolve("second"), server.port());
     }
 
     private void assertFound(Load load, Path local, int port) throws Exception {

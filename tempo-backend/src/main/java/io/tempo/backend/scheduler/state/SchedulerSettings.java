@@ -63,8 +63,10 @@ public record SchedulerSettings(
 
     /** Merges are tiered unless the configuration says how many blocks one may have. */
     public static SchedulerSettings of(LoadedConfig loaded) {
-        String key = "backend_scheduler.provider.compaction.max_input_blocks";
-        return of(loaded.config(), MANY_BLOCKS, !loaded.positions().containsKey(key));
+        Config config = loaded.config();
+        boolean tiered =
+                config.backendScheduler().provider().compaction().maxInputBlocks().isEmpty();
+        return of(config, MANY_BLOCKS, tiered);
     }
 
     public static SchedulerSettings of(Config config, int manyBlocks, boolean tiered) {
@@ -79,7 +81,9 @@ public record SchedulerSettings(
                         provider.compaction().maxCompactionObjects(),
                         provider.compaction().maxBlockBytes(),
                         provider.minInputBlocks(),
-                        provider.maxInputBlocks(),
+                        provider.maxInputBlocks()
+                                .map(most -> Math.clamp(most, 0, Integer.MAX_VALUE))
+                                .orElse(BackendSchedulerConfig.Compaction.DEFAULT_INPUT_BLOCKS),
                         provider.maxCompactionLevel());
         return new SchedulerSettings(
                 tiered ? limits.asTiered() : limits,

@@ -3,6 +3,7 @@ package io.tempo.core.config;
 import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Block {@code backend_scheduler}: which blocks are merged and deleted when.
@@ -48,22 +49,26 @@ public record BackendSchedulerConfig(
     /**
      * Compaction jobs.
      *
+     * @param maxInputBlocks empty for tiered merges
      * @param maxCompactionLevel 0 for no limit
      */
     public record Compaction(
             CompactionConfig compaction,
             int maxJobsPerTenant,
             int minInputBlocks,
-            int maxInputBlocks,
+            Optional<Long> maxInputBlocks,
             int maxCompactionLevel,
             Duration minCycleInterval) {
+
+        /** Stands for {@code max_input_blocks} while it is unset. */
+        public static final int DEFAULT_INPUT_BLOCKS = 4;
 
         static Compaction of(Section s) {
             return new Compaction(
                     CompactionConfig.of(s.section("compaction")),
                     s.integer("max_jobs_per_tenant"),
                     s.integer("min_input_blocks"),
-                    s.integer("max_input_blocks"),
+                    Optional.ofNullable((Long) s.get("max_input_blocks")),
                     s.integer("max_compaction_level"),
                     s.duration("min_cycle_interval"));
         }

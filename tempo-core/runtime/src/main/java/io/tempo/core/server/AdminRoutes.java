@@ -191,7 +191,7 @@ public final class AdminRoutes {
         TextTable table = new TextTable("SERVICE NAME", "STATUS", "FAILURE CASE");
         readiness.services().stream()
                 .sorted((a, b) -> a.name().compareTo(b.name()))
-                .forEach(s -> table.row(s.name(), s.state(), s.failure()));
+                .forEach(s -> table.row(s.name(), s.state(), readiness.problem(s)));
         return table.toString();
     }
 

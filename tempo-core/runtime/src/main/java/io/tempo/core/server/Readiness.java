@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -12,6 +13,7 @@ import java.util.stream.Collectors;
 public final class Readiness {
 
     private final List<Service> services = new CopyOnWriteArrayList<>();
+    private final Map<String, Supplier<Optional<String>>> problems = new ConcurrentHashMap<>();
     private volatile boolean stopping;
     private volatile String activity = "";
 
@@ -93,6 +95,18 @@ public final class Readiness {
     /** From now on the process is not ready, because it is about to end. */
     public void stopping() {
         stopping = true;
+    }
+
+    /** Shows failing work of a service, which is no reason against readiness. */
+    public void showProblem(String service, Supplier<Optional<String>> problem) {
+        problems.put(service, problem);
+    }
+
+    /** What has made a service fail, or what of its work fails now, in one line; "" if nothing. */
+    String problem(Service service) {
+        Optional<String> current = problems.getOrDefault(service.name, Optional::empty).get();
+        return (service.failure().isEmpty() ? current.orElse("") : service.failure())
+                .replaceAll("\\s+", " ");
     }
 
     public List<Service> services() {

@@ -27,6 +27,7 @@ import java.util.UUID;
  * @param replaces blocks whose content is in this one, or was left out of it on purpose: whoever
  *     finds both reads this one only. Those that are long gone may be missing; Tempo does not
  *     write any
+ * @param bloomChecksums CRC-32C of each {@code bloom-n}; empty in blocks of Tempo and before 0.6
  */
 public record BlockMeta(
         String format,
@@ -42,7 +43,8 @@ public record BlockMeta(
         int footerSize,
         List<DedicatedColumn> dedicatedColumns,
         int replicationFactor,
-        List<UUID> replaces) {
+        List<UUID> replaces,
+        List<Integer> bloomChecksums) {
 
     /** The time that stands for "none": the first of January of the year 1. */
     public static final Instant ZERO_TIME = Instant.parse("0001-01-01T00:00:00Z");
@@ -60,6 +62,7 @@ public record BlockMeta(
         requireNonNull(endTime, "endTime");
         dedicatedColumns = COLUMNS.intern(List.copyOf(dedicatedColumns));
         replaces = PackedIds.pack(replaces);
+        bloomChecksums = List.copyOf(bloomChecksums);
     }
 
     /** A block that takes the place of no others. */
@@ -91,6 +94,7 @@ public record BlockMeta(
                 footerSize,
                 dedicatedColumns,
                 replicationFactor,
+                List.of(),
                 List.of());
     }
 
@@ -150,6 +154,7 @@ public record BlockMeta(
                 footerSize,
                 dedicatedColumns,
                 replicationFactor,
-                blocks);
+                blocks,
+                bloomChecksums);
     }
 }

@@ -56,6 +56,10 @@ public final class BlockMetaJson {
         if (meta.replicationFactor() != 0) {
             node.put("replicationFactor", meta.replicationFactor());
         }
+        if (!meta.bloomChecksums().isEmpty()) {
+            ArrayNode checksums = node.putArray("bloomChecksums");
+            meta.bloomChecksums().forEach(checksums::add);
+        }
         if (!meta.replaces().isEmpty()) {
             ArrayNode replaces = node.putArray("replaces");
             meta.replaces().forEach(id -> replaces.add(id.toString()));
@@ -110,7 +114,8 @@ public final class BlockMetaJson {
                 (int) number(node, "footerSize", Integer.MAX_VALUE),
                 DedicatedColumns.fromJsonNode(node.path("dedicatedColumns")),
                 (int) number(node, "replicationFactor", Integer.MAX_VALUE),
-                replaces(node.path("replaces")));
+                replaces(node.path("replaces")),
+                node.path("bloomChecksums").valueStream().map(JsonNode::asInt).toList());
     }
 
     private static String format(JsonNode node) {

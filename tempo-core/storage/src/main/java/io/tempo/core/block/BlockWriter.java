@@ -9,6 +9,7 @@ import io.tempo.core.parquet.WrittenFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -148,11 +149,14 @@ public final class BlockWriter implements AutoCloseable {
         WrittenFile file = parquet.finish();
         data.close();
         ShardedBloomBuilder bloom = written.bloom(spec);
+        List<Integer> checksums = new ArrayList<>();
         for (int shard = 0; shard < bloom.shards(); shard++) {
-            writeObject(BloomFilter.objectName(shard), bloom.shard(shard));
+            byte[] bytes = bloom.shard(shard);
+            checksums.add(BloomShard.checksum(bytes));
+            writeObject(BloomFilter.objectName(shard), bytes);
         }
         writeObject(BlockIndex.OBJECT_NAME, written.index().toJson());
-        meta = meta(file, bloom.shards());
+        meta = meta(file, checksums);
         return meta;
     }
 
@@ -192,7 +196,7 @@ public final class BlockWriter implements AutoCloseable {
         out.close();
     }
 
-    private BlockMeta meta(WrittenFile file, int bloomShards) {
+    private BlockMeta meta(WrittenFile file, List<Integer> bloomChecksums) {
         boolean empty = written.count() == 0;
         Instant end = empty ? BlockMeta.ZERO_TIME : within(written.endNanos());
         Instant earliestEnd = spec.earliestEnd();
@@ -211,11 +215,12 @@ public final class BlockWriter implements AutoCloseable {
                 file.size(),
                 spec.compactionLevel(),
                 file.rowGroups(),
-                bloomShards,
+                bloomChecksums.size(),
                 file.footerSize(),
                 spec.dedicatedColumns(),
                 REPLICATION_FACTOR,
-                lineage == null ? List.of() : lineage.replaces());
+                lineage == null ? List.of() : lineage.replaces(),
+                bloomChecksums);
     }
 
     private Instant within(long unixNanos) {

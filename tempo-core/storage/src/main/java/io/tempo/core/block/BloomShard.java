@@ -5,6 +5,7 @@ import io.tempo.core.model.TraceId;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.zip.CRC32C;
 
 /**
  * One shard of a block's bloom filter, as stored: big-endian 64-bit numbers m (bits), k (bits set
@@ -88,6 +89,13 @@ public final class BloomShard {
                             + MAX_HASHES);
         }
         return folded(bytes, bits, (int) hashes);
+    }
+
+    /** The checksum of a stored shard, as {@link BlockMeta#bloomChecksums} has it. */
+    public static int checksum(byte[] bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes);
+        return (int) crc.getValue();
     }
 
     private static BloomShard folded(byte[] bytes, long bits, int hashes) {

@@ -54,6 +54,7 @@ class BlockLineageTest {
                 1,
                 List.of(),
                 1,
-                replaces);
+                replaces,
+                List.of());
     }
 }

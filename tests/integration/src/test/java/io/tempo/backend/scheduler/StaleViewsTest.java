@@ -17,6 +17,7 @@ import io.tempo.blockbuilder.SteppedBuilders;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.FaultyObjectStore;
+import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 import io.tempo.livestore.SteppedLiveStore;
 
@@ -41,7 +42,7 @@ import java.util.stream.LongStream;
 /**
  * A live-store, two block-builders and two schedulers with workers share a bucket, and wake up with
  * old disks or old memories in a seeded order. The bucket has each acknowledged span once until it
- * expires, and no redacted one. {@code -Dtempo.seeds=200} runs more seeds.
+ * expires, and no redacted one.
  */
 class StaleViewsTest {
     private static final Duration RETENTION = Duration.ofDays(10);
@@ -82,7 +83,7 @@ class StaleViewsTest {
     }
 
     static LongStream seeds() {
-        return LongStream.range(0, Long.getLong("tempo.seeds", 6));
+        return new Random(Seeds.ofRun()).longs(6);
     }
 
     @ParameterizedTest

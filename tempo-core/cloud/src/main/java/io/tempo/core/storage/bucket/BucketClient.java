@@ -10,6 +10,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -45,6 +46,7 @@ final class BucketClient {
 
     private final Bucket bucket;
     private final BucketSettings settings;
+    private final Outage outage = new Outage(System.nanoTime());
 
     BucketClient(Bucket bucket, BucketSettings settings) {
         this.bucket = bucket;
@@ -62,7 +64,11 @@ final class BucketClient {
     }
 
     <T> T read(String verb, String key, Request<T> request) throws IOException {
-        return send(verb, key, Bucket.READ_LIMIT, request);
+        Optional<BucketException> refusal = outage.refusal(System.nanoTime());
+        if (refusal.isPresent()) {
+            throw failure(verb, key, refusal.get(), 0);
+        }
+        return send(verb, key, outage.isOn() ? Duration.ZERO : Bucket.READ_LIMIT, request);
     }
 
     void write(String verb, String key, Write write) throws IOException {
@@ -110,8 +116,11 @@ final class BucketClient {
     <T> T send(String verb, String key, Duration limit, Request<T> request) throws IOException {
         long began = System.nanoTime();
         for (int attempt = 1; ; attempt++) {
+            long sent = System.nanoTime();
             try {
-                return request.send(bucket, name(key));
+                T answer = request.send(bucket, name(key));
+                outage.answered(System.nanoTime());
+                return answer;
             } catch (BucketException e) {
                 if (Thread.currentThread().isInterrupted()) {
                     throw interrupted(verb, key, e);
@@ -127,6 +136,11 @@ final class BucketClient {
                 if (!e.kind().isRetried()
                         || attempt >= attempts
                         || System.nanoTime() - began + pause >= limit.toNanos()) {
+                    if (e.kind() == Kind.TRANSIENT) {
+                        outage.gaveUp(e, began, sent, System.nanoTime());
+                    } else {
+                        outage.answered(System.nanoTime());
+                    }
                     throw failure(verb, key, e, attempt);
                 }
                 try {

@@ -260,16 +260,19 @@ public abstract class BucketStoreContract extends ObjectStoreContract {
     void anErrorOfAProxyIsJudgedByItsStatus(String type) throws IOException {
         useProxy(PATIENCE, "");
         String header = "Content-Type: " + type;
-        faults.refuse(_ -> Optional.of(new Refusal("503 Unavailable", header, "<h1>Busy</h1>")));
+
         for (ThrowingCallable request :
                 List.<ThrowingCallable>of(
                         () -> store.get("t/x"),
                         () -> store.put("t/x", new byte[1]),
                         () -> store.list("t/"))) {
+            faults.refuse(
+                    _ -> Optional.of(new Refusal("503 Unavailable", header, "<h1>Busy</h1>")));
             assertThatThrownBy(request).hasMessageContainingAll("status 503", "after 6 attempts");
+            // An answer ends the outage, so the next read is retried again.
+            faults.refuse(_ -> Optional.of(new Refusal("403 Forbidden", header, "<h1>No</h1>")));
+            assertThatThrownBy(() -> store.get("t/x")).isInstanceOf(ForbiddenObjectException.class);
         }
-        faults.refuse(_ -> Optional.of(new Refusal("403 Forbidden", header, "<h1>No</h1>")));
-        assertThatThrownBy(() -> store.get("t/x")).isInstanceOf(ForbiddenObjectException.class);
     }
 
     @Test

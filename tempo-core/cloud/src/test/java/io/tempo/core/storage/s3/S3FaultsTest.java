@@ -134,11 +134,12 @@ class S3FaultsTest {
 
     /** However many others have failed before. */
     @Test
-    void eachRequestHasAllItsAttempts() {
+    void eachWriteHasAllItsAttempts() {
         faults.when(r -> Fate.SLOW_DOWN);
         for (int i = 0; i < 40; i++) {
             String key = "t/" + i;
-            assertThatThrownBy(() -> store.get(key)).hasMessageContaining("after 8 attempts");
+            assertThatThrownBy(() -> store.put(key, new byte[1]))
+                    .hasMessageContaining("after 8 attempts");
         }
     }
 
@@ -316,5 +317,17 @@ class S3FaultsTest {
         byte[] bytes = new byte[length];
         new Random(length).nextBytes(bytes);
         return bytes;
+    }
+
+    @Test
+    void readsAreNotRetriedWhileTheBucketIsKnownToBeDown() throws IOException {
+        store.put("t/b", new byte[1]);
+        faults.when(_ -> Fate.SLOW_DOWN);
+        assertThatThrownBy(() -> store.get("t/a")).hasMessageContaining("after 8 attempts");
+        assertThatThrownBy(() -> store.get("t/b")).hasMessageNotContaining("attempts");
+
+        firstTime(Fate.SLOW_DOWN);
+        store.put("t/c", new byte[1]);
+        assertThat(store.get("t/b")).hasSize(1);
     }
 }

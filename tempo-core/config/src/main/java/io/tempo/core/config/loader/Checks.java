@@ -1,12 +1,13 @@
 package io.tempo.core.config.loader;
 
+import io.tempo.core.config.BackendSchedulerConfig;
 import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.config.schema.Position;
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
-import io.tempo.core.model.TenantId;
 import io.tempo.core.model.GoDuration;
+import io.tempo.core.model.TenantId;
 
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -271,7 +272,10 @@ final class Checks {
                             + GoDuration.format(prune));
         }
         String fewest = "backend_scheduler.provider.compaction.min_input_blocks";
-        long most = number("backend_scheduler.provider.compaction.max_input_blocks");
+        long most =
+                values.at("backend_scheduler.provider.compaction.max_input_blocks") instanceof Long set
+                        ? set
+                        : BackendSchedulerConfig.Compaction.DEFAULT_INPUT_BLOCKS;
         if (number(fewest) > most) {
             error(fewest, "expected at most max_input_blocks, " + most);
         }

@@ -33,6 +33,8 @@ class DefaultsTest {
     /** Documented in {@code docs/configuration.md}. */
     private static final List<String> DIFFERENT =
             List.of(
+                    // 4; unset, merges are tiered
+                    "backend_scheduler.provider.compaction.max_input_blocks",
                     // 1000; a query has a job for each partition
                     "ingest.kafka.auto_create_topic_default_partitions",
                     "query_frontend.metrics.max_duration", // 24h; the whole retention may be asked

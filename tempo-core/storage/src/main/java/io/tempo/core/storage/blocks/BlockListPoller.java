@@ -117,6 +117,11 @@ public final class BlockListPoller implements AutoCloseable {
                         .formatted(polledOnce ? "out of date" : "not known", lastFailure));
     }
 
+    /** Why the last periodic poll failed; empty if it did not. */
+    public Optional<String> problem() {
+        return task.problem().map(reason -> "the blocks cannot be listed: " + reason);
+    }
+
     /**
      * Polls all tenants once.
      *

@@ -272,17 +272,22 @@ public final class BlockStore implements AutoCloseable {
     public boolean mayContain(BlockMeta meta, TraceId id) throws IOException {
         int shard = BloomFilter.shardFor(id, meta.bloomShards());
         BlockKey block = new BlockKey(meta.tenantId(), meta.blockId());
-        return bloom(new ShardKey(block, shard)).mayContain(id);
+        return bloom(new ShardKey(block, shard), meta.bloomChecksums()).mayContain(id);
     }
 
-    private BloomShard bloom(ShardKey key) throws IOException {
-        return blooms.get(key, () -> readBloom(key));
+    private BloomShard bloom(ShardKey key, List<Integer> checksums) throws IOException {
+        return blooms.get(key, () -> readBloom(key, checksums));
     }
 
-    private BloomShard readBloom(ShardKey key) throws IOException {
+    private BloomShard readBloom(ShardKey key, List<Integer> checksums) throws IOException {
         String object =
                 key.block.tenant + '/' + key.block.block + '/' + BloomFilter.objectName(key.shard);
-        return BloomShard.read(objects.get(object), object);
+        byte[] bytes = objects.get(object);
+        BloomShard shard = BloomShard.read(bytes, object);
+        if (key.shard < checksums.size() && checksums.get(key.shard) != BloomShard.checksum(bytes)) {
+            throw new DamagedBlockException(object + " is damaged: its checksum differs from the meta's");
+        }
+        return shard;
     }
 
     /** The objects of a block; its bloom filter is kept in memory. */
@@ -331,8 +336,10 @@ public final class BlockStore implements AutoCloseable {
         private final BlockKey block;
         private final String folder;
         private final RangeReader data;
+        private final List<Integer> bloomChecksums;
 
         Source(BlockMeta meta) {
+            bloomChecksums = meta.bloomChecksums();
             block = new BlockKey(meta.tenantId(), meta.blockId());
             folder = meta.tenantId() + '/' + meta.blockId() + '/';
             data = objects.open(folder + DATA, meta.size());
@@ -355,7 +362,7 @@ public final class BlockStore implements AutoCloseable {
 
         @Override
         public BloomShard bloom(int shard, String name) throws IOException {
-            return BlockStore.this.bloom(new ShardKey(block, shard));
+            return BlockStore.this.bloom(new ShardKey(block, shard), bloomChecksums);
         }
     }
 

@@ -55,6 +55,7 @@ final class TenantIndexProtobuf {
                         .setCompactionLevel(meta.compactionLevel())
                         .setTotalRecords(meta.totalRecords())
                         .setBloomShards(meta.bloomShards())
+                        .addAllBloomChecksums(meta.bloomChecksums())
                         .setFooterSize(meta.footerSize())
                         .setReplicationFactor(meta.replicationFactor());
         if (!meta.dedicatedColumns().isEmpty()) {
@@ -161,7 +162,8 @@ final class TenantIndexProtobuf {
                 meta.getFooterSize(),
                 dedicatedColumns(meta.getDedicatedColumns().toStringUtf8(), blockId),
                 meta.getReplicationFactor(),
-                ids(meta.getReplaces()));
+                ids(meta.getReplaces()),
+                meta.getBloomChecksumsList());
     }
 
     private static void checkMeta(UUID blockId, String format, long... numbers)

@@ -565,7 +565,8 @@ class BlockListPollerTest {
                         200,
                         List.of(),
                         1,
-                        List.of(replaces));
+                        List.of(replaces),
+                        List.of());
         String key = BlockStore.key(tenant, meta.blockId(), BlockStore.META);
         objects.put(key, BlockMetaJson.write(meta));
         return meta;

@@ -153,7 +153,8 @@ class BlockListTest {
                 merged.footerSize(),
                 merged.dedicatedColumns(),
                 merged.replicationFactor(),
-                Stream.of(inputs).map(BlockMeta::blockId).toList());
+                Stream.of(inputs).map(BlockMeta::blockId).toList(),
+                List.of());
     }
 
     @Test

@@ -1,9 +1,8 @@
 package io.tempo.core.storage.blocks;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
@@ -33,6 +32,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -259,5 +259,17 @@ class BlockStoreTest {
         assertThatThrownBy(() -> store.meta(TENANT, other))
                 .isInstanceOf(DamagedBlockException.class)
                 .hasMessageContaining(other + "/meta.json");
+    }
+
+    @Test
+    void zerosInABloomFilterAreNotTakenForAbsentTraces() throws IOException {
+        UUID id = write(new UUID(7, 7)).blockId();
+        String key = BlockStore.key(TENANT, id, "bloom-0");
+        byte[] bytes = store.objects().get(key);
+        Arrays.fill(bytes, 24, bytes.length, (byte) 0);
+        store.objects().put(key, bytes);
+
+        assertThatThrownBy(() -> store.mayContain(store.meta(TENANT, id), new TraceId(0, 1)))
+                .hasMessageContainingAll(key, "checksum");
     }
 }

@@ -157,7 +157,8 @@ class TenantIndexProperties {
                 random.nextInt(2),
                 random.nextBoolean()
                         ? List.of()
-                        : List.of(new UUID(random.nextLong(), 1), new UUID(2, random.nextLong())));
+                        : List.of(new UUID(random.nextLong(), 1), new UUID(2, random.nextLong())),
+                List.of(random.nextInt()));
     }
 
     private static Instant time(Random random) {
