@@ -69,6 +69,10 @@ final class FrequentMessages {
             out.append(']');
         }
         list(out, empty, "exemplars", series.getExemplarsList(), ProtoJson::anyMessage);
+        if (Double.doubleToRawLongBits(series.getOverall()) != 0) {
+            name(out, empty, "overall");
+            JsonText.number(out, series.getOverall());
+        }
         out.append('}');
     }
 

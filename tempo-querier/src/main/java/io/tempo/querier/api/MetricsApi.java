@@ -95,7 +95,8 @@ final class MetricsApi {
                         soFar -> partial.changed(() -> growth.message(soFar.get())),
                         explanation);
         return new Reply<>(
-                message(answer, 0, answer.axis().intervals()), answer.work().unreadable());
+                message(answer, 0, answer.axis().intervals(), question.exact()),
+                answer.work().unreadable());
     }
 
     /** Answers with one value for the whole time; partial answers have none yet. */
@@ -204,16 +205,20 @@ final class MetricsApi {
         QueryRangeResponse message(MetricsAnswer soFar) {
             int to = sentFrom;
             sentFrom = Math.min(to, soFar.fromInterval());
-            return MetricsApi.message(soFar, sentFrom, to);
+            return MetricsApi.message(soFar, sentFrom, to, false);
         }
     }
 
-    private static QueryRangeResponse message(MetricsAnswer answer, int from, int to) {
+    private static QueryRangeResponse message(
+            MetricsAnswer answer, int from, int to, boolean overall) {
         QueryRangeResponse.Builder response =
                 QueryRangeResponse.newBuilder().setMetrics(SearchApi.metrics(answer.work()));
         if (from < to) {
             for (Series series : answer.series()) {
-                var message = series.toTimeSeries(answer.axis(), from, to);
+                var message = series.toTimeSeries(answer.axis(), from, to).toBuilder();
+                if (overall) {
+                    series.overall().ifPresent(message::setOverall);
+                }
                 if (message.getSamplesCount() > 0) {
                     response.addSeries(message);
                 }

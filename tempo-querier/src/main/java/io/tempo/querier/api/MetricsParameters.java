@@ -17,11 +17,17 @@ import java.util.Optional;
  *
  * @param query TraceQL, not parsed yet
  * @param axis the intervals of the answer; one for an instant query
+ * @param exact whether a range query has partial steps at its ends, and overall quantiles
  * @param maxExemplars exemplars of the answer, 0 for none
  * @param maxSeries series of the answer; 0 for no limit
  */
 record MetricsParameters(
-        String query, TimeAxis axis, boolean instant, int maxExemplars, int maxSeries) {
+        String query,
+        TimeAxis axis,
+        boolean instant,
+        boolean exact,
+        int maxExemplars,
+        int maxSeries) {
 
     private static final long SECOND = 1_000_000_000L;
 
@@ -83,17 +89,26 @@ record MetricsParameters(
                                                 .since(Duration.ofNanos(MAX_TIME))
                                                 .orElse(DEFAULT_SINCE)
                                                 .toNanos());
-        return of(
-                query.orElse(""),
-                start,
-                end,
-                stepNanos,
-                instant,
-                exemplars(parameters),
-                parameters.number("maxSeries", Integer.MAX_VALUE, 0),
-                config,
-                maxDuration,
-                now);
+        MetricsParameters checked =
+                of(
+                        query.orElse(""),
+                        start,
+                        end,
+                        stepNanos,
+                        instant,
+                        exemplars(parameters),
+                        parameters.number("maxSeries", Integer.MAX_VALUE, 0),
+                        config,
+                        maxDuration,
+                        now);
+        if (instant || !parameters.bool("exact", false)) {
+            return checked;
+        }
+        TimeAxis axis =
+                new MetricsAxis(nowNanos, config.queryEndCutoff().toNanos())
+                        .exact(start, end, stepNanos == 0 ? checked.axis.stepNanos() : stepNanos);
+        return new MetricsParameters(
+                checked.query, axis, false, true, checked.maxExemplars, checked.maxSeries);
     }
 
     /**
@@ -157,7 +172,7 @@ record MetricsParameters(
                 instant
                         ? axes.instant(startNanos, endNanos)
                         : axes.range(startNanos, endNanos, step, metrics.maxIntervals());
-        return new MetricsParameters(query, axis, instant, maxExemplars, series);
+        return new MetricsParameters(query, axis, instant, false, maxExemplars, series);
     }
 
     /**

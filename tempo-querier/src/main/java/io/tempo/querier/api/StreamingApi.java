@@ -153,6 +153,7 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
         if (request.getStep() != 0) {
             parameters.add("step", Long.toUnsignedString(request.getStep()) + "ns");
         }
+        parameters.add("exact", Boolean.toString(request.getExact()));
         add(parameters, "exemplars", request.getExemplars());
         add(parameters, "maxSeries", request.getMaxSeries());
         stream(

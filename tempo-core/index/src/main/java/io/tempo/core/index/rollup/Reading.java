@@ -186,7 +186,7 @@ final class Reading {
                     return;
                 }
                 interval = axis.interval(time);
-                long intervalEnd = axis.startNanos() + (interval + 1) * axis.stepNanos();
+                long intervalEnd = axis.edgeNanos(interval);
                 lastCell = Math.max(in.cell, intervalEnd / cellNanos - 1);
             }
             double nanos = layer.precision.nanos(in.bin);

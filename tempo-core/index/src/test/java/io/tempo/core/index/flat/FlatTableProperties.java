@@ -162,10 +162,8 @@ final class FlatTableProperties {
                     random.nextInt(8) == 0
                             ? "(%s) / (%s)".formatted(query(random), query(random))
                             : query(random);
-            TimeAxis axis =
-                    random.nextInt(3) == 0
-                            ? TimeAxis.instant(start, end)
-                            : TimeAxis.range(start, end, random.nextInt(100, 900) * SECOND);
+            long step = random.nextInt(100, 900) * SECOND;
+TimeAxis axis = switch (random.nextInt(4)) { case 0 -> TimeAxis.instant(start, end); case 1 -> new TimeAxis(start, end, step); default -> TimeAxis.range(start, end, step); };
             answered += compare(query, axis) ? 1 : 0;
             compareValues(
                     condition(random, 1),

@@ -146,9 +146,7 @@ class RollupProperties {
         start -= start % grain + (random.nextInt(8) == 0 ? 240 * HOUR : 0);
         long end = Math.max(start, MIDNIGHT) + HOUR + random.nextLong(12 * HOUR) / grain * grain;
         long step = pick(random, 3600, 7200, 1350, 1800, 300, 9450, 977) * SECOND;
-        return random.nextInt(3) == 0
-                ? TimeAxis.instant(start, end)
-                : TimeAxis.range(start, end, step);
+        return switch (random.nextInt(4)) { case 0 -> TimeAxis.instant(start, end); case 1 -> new TimeAxis(start, end, step); default -> TimeAxis.range(start, end, step); };
     }
 
     private static String query(Random random) {

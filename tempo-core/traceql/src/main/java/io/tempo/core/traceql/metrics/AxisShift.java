@@ -13,7 +13,7 @@ record AxisShift(int from, int to, long by) {
 
     /** Between axes of the same step whose edges coincide, or between those of instant queries. */
     static AxisShift of(TimeAxis from, TimeAxis to, boolean instant) {
-        long by = instant ? 0 : (from.startNanos() - to.startNanos()) / to.stepNanos();
+        long by = instant ? 0 : (from.originNanos() - to.originNanos()) / to.stepNanos();
         return new AxisShift(from.intervals(), to.intervals(), by);
     }
 

@@ -8,6 +8,7 @@ import io.tempo.core.traceql.StaticType;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Makes the series of groups from what was added up. For one thread. */
 final class GroupedFinish {
@@ -52,7 +53,7 @@ final class GroupedFinish {
                 double[] values = counts.grid.row(group);
                 if (isRate()) {
                     for (int i = 0; i < values.length; i++) {
-                        values[i] /= axis.stepNanos() / NANOS_PER_SECOND;
+                        values[i] /= (axis.edgeNanos(i) - axis.edgeNanos(i - 1)) / NANOS_PER_SECOND;
                     }
                 }
                 series.add(new PointSeries(name, labels, values, exemplars(candidates)));
@@ -161,6 +162,7 @@ final class GroupedFinish {
         int n = function.quantiles().size();
         double[][] values = sketches.quantiles(group, function.quantiles());
         List<List<Exemplar>> exemplars = new ArrayList<>(n);
+        Optional<Distribution> distribution = Optional.of(sketches.distribution(group, bucketUnit));
         double[] levels = new double[n];
         for (int q = 0; q < n; q++) {
             exemplars.add(new ArrayList<>());
@@ -188,7 +190,8 @@ final class GroupedFinish {
                             "",
                             with(labels, PointSeries.label("p", function.quantiles().get(q))),
                             values[q],
-                            exemplars.get(q)));
+                            exemplars.get(q),
+                            distribution));
         }
     }
 }

@@ -184,7 +184,8 @@ public final class MetricsPlan {
         for (long part : new long[] {axis.startNanos(), axis.endNanos(), axis.stepNanos()}) {
             hash = hash * 31 + part;
         }
-        return hash;
+        // Earlier releases would count whole steps from the start.
+        return hash + axis.startNanos() - axis.originNanos();
     }
 
     /**
@@ -196,7 +197,8 @@ public final class MetricsPlan {
     public boolean canReuse(TimeAxis other, Bounds starts) {
         TimeAxis own = request.axis();
         boolean sameEdges =
-                request.instant() || (own.startNanos() - other.startNanos()) % own.stepNanos() == 0;
+                request.instant()
+                        || (own.originNanos() - other.originNanos()) % own.stepNanos() == 0;
         return sameEdges
                 && request.encoding() == SeriesEncoding.LATEST
                 && units.stream().allMatch(unit -> unit.canReuse(other, starts));

@@ -74,7 +74,7 @@ record MetricsUnit(
     }
 
     private TableColumn.CoarseStarts coarseStarts() {
-        return new TableColumn.CoarseStarts(axis().startNanos(), axis().stepNanos());
+        return new TableColumn.CoarseStarts(axis().startNanos(), axis().grainNanos());
     }
 
     /** The columns that it is expected to read of a table. */

@@ -5,6 +5,7 @@ import io.opentelemetry.proto.common.v1.KeyValue;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A series on its way through arithmetic and post stages.
@@ -13,10 +14,20 @@ import java.util.List;
  * @param labels all others
  * @param values one for each interval; NaN where there is none
  * @param exemplars of any order; their value is NaN where that of the interval is to be shown
+ * @param distribution as {@link Series#distribution}
  */
-record PointSeries(String name, List<KeyValue> labels, double[] values, List<Exemplar> exemplars) {
+record PointSeries(
+        String name,
+        List<KeyValue> labels,
+        double[] values,
+        List<Exemplar> exemplars,
+        Optional<Distribution> distribution) {
 
     private static final String NAME = "__name__";
+
+    PointSeries(String name, List<KeyValue> labels, double[] values, List<Exemplar> exemplars) {
+        this(name, labels, values, exemplars, Optional.empty());
+    }
 
     static KeyValue label(String key, AnyValue value) {
         return KeyValue.newBuilder().setKey(key).setValue(value).build();
@@ -65,6 +76,6 @@ record PointSeries(String name, List<KeyValue> labels, double[] values, List<Exe
             }
         }
         shown.sort((a, b) -> Long.compare(a.startNanos(), b.startNanos()));
-        return new Series(shownLabels(), values, shown);
+        return new Series(shownLabels(), values, shown, distribution);
     }
 }

@@ -6,6 +6,7 @@ import io.tempo.core.tempopb.Sample;
 import io.tempo.core.tempopb.TimeSeries;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * One series of an answer. Not to be changed.
@@ -13,11 +14,22 @@ import java.util.List;
  * @param labels its identity, in the order that they are shown
  * @param values one for each interval; NaN where there is none
  * @param exemplars ordered by time
+ * @param distribution of a quantile, the values of all intervals; empty for other functions, and
+ *     after arithmetic or a further stage
  */
-public record Series(List<KeyValue> labels, double[] values, List<Exemplar> exemplars) {
+public record Series(
+        List<KeyValue> labels,
+        double[] values,
+        List<Exemplar> exemplars,
+        Optional<Distribution> distribution) {
 
     /** Heap bytes that a value takes as a sample of a message and then as JSON, about. */
     public static final long SAMPLE_BYTES = 64;
+
+    /** The quantile of the whole {@link #distribution}, if there is one. */
+    public Optional<Double> overall() {
+        return distribution.map(all -> all.quantile(labels.getLast().getValue().getDoubleValue()));
+    }
 
     /** How many intervals have a value. */
     public int sampleCount() {

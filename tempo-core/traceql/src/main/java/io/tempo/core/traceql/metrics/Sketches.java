@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -156,14 +157,17 @@ final class Sketches extends Accumulator {
             byte[] sketch = cells[group * intervals + i];
             int buckets = sketch == null ? 0 : decode(sketch);
             for (int q = 0; buckets > 0 && q < values.length; q++) {
-                // Without the factor, 0.07 * 100 would be rounded up to 8.
-                double share = quantiles.get(q) * ranks[buckets - 1] * (1 - 1e-15);
-                int at = Arrays.binarySearch(ranks, 0, buckets, (long) Math.ceil(share));
+                int at = Arrays.binarySearch(ranks, 0, buckets, Sketch.rank(quantiles.get(q), ranks[buckets - 1]));
                 values[q][i] = SketchKeys.value(keys[at < 0 ? -at - 1 : at], scale);
             }
         }
         return values;
     }
+
+/** The values of a group in all intervals, each divided by {@code unit}. */
+Distribution distribution(int group, double unit) {
+return new Distribution(Arrays.stream(cells, group * intervals, (group + 1) * intervals).filter(Objects::nonNull).toList(), scale, countPerSpan, unit);
+}
 
     /** Fills {@link #keys} and {@link #ranks}; returns the number of buckets. */
     private int decode(byte[] sketch) {

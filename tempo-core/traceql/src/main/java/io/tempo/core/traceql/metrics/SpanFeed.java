@@ -104,6 +104,7 @@ final class SpanFeed {
         int[] spans = batch.spans;
         int[] intervals = batch.intervals;
         long after = axis.startNanos();
+        long origin = axis.originNanos();
         long until = axis.endNanos();
         int kept = 0;
         for (int i = 0; i < count; i++) {
@@ -111,7 +112,7 @@ final class SpanFeed {
             long time = starts[span];
             if (time > after && time <= until) {
                 spans[kept] = span;
-                intervals[kept++] = (int) step.divide(time - after - 1);
+                intervals[kept++] = (int) step.divide(time - origin - 1);
             }
         }
         Arrays.fill(batch.weights, 0, kept, 1);
@@ -186,7 +187,7 @@ final class SpanFeed {
         batch.spans[batch.count] = span;
         batch.weights[batch.count] = weight;
         // As TimeAxis.interval, without its division.
-        batch.intervals[batch.count++] = (int) step.divide(starts[span] - axis.startNanos() - 1);
+        batch.intervals[batch.count++] = (int) step.divide(starts[span] - axis.originNanos() - 1);
     }
 
     private void flush() {

@@ -1,11 +1,14 @@
 package io.tempo.core.traceql.metrics;
 
+import java.math.BigInteger;
+
 /**
- * The time that a metrics query covers, cut into intervals. Interval {@code i} covers {@code (start
- * + i * step, start + (i + 1) * step]}: a span on an edge belongs to the interval that ends there.
+ * The time that a metrics query covers, cut into intervals. Their edges are multiples of the step
+ * since the epoch, so the first and the last may be shorter than a step; only an axis that is
+ * exactly one step long is never cut. A span on an edge belongs to the interval that ends there.
  *
  * @param startNanos unix nanoseconds, not included
- * @param endNanos unix nanoseconds, included; a whole number of steps after the start
+ * @param endNanos unix nanoseconds, included
  * @param stepNanos length of an interval, positive
  */
 public record TimeAxis(long startNanos, long endNanos, long stepNanos) {
@@ -24,7 +27,7 @@ public record TimeAxis(long startNanos, long endNanos, long stepNanos) {
     private static final long SHORT_GRAIN = SECOND / 20;
 
     /**
-     * @throws IllegalArgumentException if the times are not positive multiples of intervals
+     * @throws IllegalArgumentException if the axis is empty or has too many intervals
      */
     public TimeAxis {
         if (startNanos < 0 || stepNanos <= 0 || endNanos <= startNanos) {
@@ -36,14 +39,13 @@ public record TimeAxis(long startNanos, long endNanos, long stepNanos) {
                             + " and "
                             + stepNanos);
         }
-        if ((endNanos - startNanos) % stepNanos != 0
-                || (endNanos - startNanos) / stepNanos > Integer.MAX_VALUE) {
+        if ((endNanos - startNanos) / stepNanos > Integer.MAX_VALUE - 2) {
             throw new IllegalArgumentException(
                     "the time from start to end, "
                             + (endNanos - startNanos)
-                            + " ns, must be a whole number of steps of "
+                            + " ns, must be fewer than 2^31 steps of "
                             + stepNanos
-                            + " ns, and fewer than 2^31");
+                            + " ns");
         }
     }
 
@@ -103,20 +105,40 @@ public record TimeAxis(long startNanos, long endNanos, long stepNanos) {
         return SECOND;
     }
 
+    /** Where the first interval would begin if it were a whole step; unix nanoseconds. */
+    public long originNanos() {
+        return endNanos - startNanos == stepNanos
+                ? startNanos
+                : startNanos - startNanos % stepNanos;
+    }
+
+    /** The end of an interval, or for -1 the start of the axis; unix nanoseconds. */
+    public long edgeNanos(int interval) {
+        return Math.clamp(originNanos() + (interval + 1L) * stepNanos, startNanos, endNanos);
+    }
+
+    /** The longest time of which the length of every interval is a multiple. */
+    long grainNanos() {
+        return BigInteger.valueOf(stepNanos)
+                .gcd(BigInteger.valueOf(startNanos - originNanos()))
+                .gcd(BigInteger.valueOf(endNanos - startNanos))
+                .longValueExact();
+    }
+
     /** How many intervals there are. */
     public int intervals() {
-        return (int) ((endNanos - startNanos) / stepNanos);
+        return (int) Math.ceilDiv(endNanos - originNanos(), stepNanos);
     }
 
     /** The interval of a time; -1 outside of the axis. */
     public int interval(long nanos) {
         return nanos > startNanos && nanos <= endNanos
-                ? (int) ((nanos - startNanos - 1) / stepNanos)
+                ? (int) ((nanos - originNanos() - 1) / stepNanos)
                 : -1;
     }
 
     /** The time that an interval's sample is shown at, its end; unix milliseconds. */
     public long timestampMs(int interval) {
-        return (startNanos + (interval + 1) * stepNanos) / 1_000_000;
+        return edgeNanos(interval) / 1_000_000;
     }
 }

@@ -79,7 +79,7 @@ class TimeAxisTest {
 
     @Test
     void refusesWhatIsNoAxis() {
-        assertThatThrownBy(() -> new TimeAxis(0, 10, 3)).hasMessageContaining("whole number");
+        assertThatThrownBy(() -> new TimeAxis(0, 1L << 40, 3)).hasMessageContaining("2^31");
         assertThatThrownBy(() -> new TimeAxis(10, 10, 1)).hasMessageContaining("start < end");
         assertThatThrownBy(() -> TimeAxis.range(0, 10, 0)).hasMessageContaining("step");
     }
