@@ -19,6 +19,8 @@ export interface Series {
   samples?: { timestampMs: string; value?: number | string }[];
   exemplars?: Exemplar[];
   value?: number | string;
+  /** Of a quantile with samples, its value for the whole range. */
+  overall?: number;
 }
 
 export interface MetricsAnswer {
@@ -53,7 +55,11 @@ export function askMetrics(parameters: MetricsRequest, signal?: AbortSignal): Pr
 
 async function fetchMetrics(parameters: MetricsRequest, signal?: AbortSignal): Promise<MetricsAnswer> {
   const route = parameters.step ? 'query_range' : 'query';
-  const answer = await askJson<MetricsAnswer>(`api/metrics/${route}`, { ...parameters }, signal);
+  const answer = await askJson<MetricsAnswer>(
+    `api/metrics/${route}`,
+    { ...parameters, exact: parameters.step && 'true' },
+    signal,
+  );
   if (answer.message) {
     reportPartial(answer.message);
   }
@@ -64,7 +70,7 @@ async function fetchMetrics(parameters: MetricsRequest, signal?: AbortSignal): P
 async function streamMetrics(parameters: MetricsRequest, signal: AbortSignal): Promise<MetricsAnswer> {
   const nanos = (seconds: number) => `${seconds}000000000`;
   const { q: query, start, end, step } = parameters;
-  const request = { query, start: nanos(start), end: nanos(end), step: step ? nanos(step) : undefined };
+  const request = { query, start: nanos(start), end: nanos(end), ...(step && { step: nanos(step), exact: true }) };
   const method = step ? 'MetricsQueryRange' : 'MetricsQueryInstant';
   const series = new Map<string, Series>();
   let progress = '';
@@ -91,60 +97,25 @@ async function streamMetrics(parameters: MetricsRequest, signal: AbortSignal): P
   return { series: [...series.values()], message: reason };
 }
 
-/**
- * Series over exactly a range, in steps of a round length. The server rounds the start down and omits an incomplete
- * step, so the partial steps at both ends are requested separately.
- */
-export async function seriesOf(
+/** Series over exactly a range, in steps of a round length. The first and the last step may be shorter. */
+export function seriesOf(
   query: string,
   range: Range,
   signal?: AbortSignal,
   step = stepOf(range),
 ): Promise<MetricsAnswer> {
-  const first = Math.min(range.end, Math.ceil(range.start / step) * step);
-  const last = Math.max(first, (Math.ceil(Math.min(range.end, Date.now() / 1000) / step) - 1) * step);
-  const partial = async (start: number, end: number, at: number): Promise<MetricsAnswer> => {
-    const answer = end > start ? await askMetrics({ q: query, start, end }, signal) : {};
-    return {
-      series: answer.series
-        ?.filter(({ value }) => Number(value))
-        .map(({ labels, value }) => ({ labels, samples: [{ timestampMs: String(at * 1000), value }] })),
-    };
-  };
-  const whole = async (): Promise<MetricsAnswer> => {
-    if (last <= first) {
-      return {};
-    }
-    const answer = await askMetrics({ q: query, start: first, end: last, step }, signal);
-    return {
-      series: answer.series?.map((one) => ({
-        ...one,
-        samples: one.samples?.filter(({ timestampMs }) => Number(timestampMs) > first * 1000),
-      })),
-    };
-  };
-  return joined(
-    await Promise.all([
-      partial(range.start, first, first),
-      whole(),
-      partial(last, range.end, Math.min(range.end, last + step)),
-    ]),
-  );
+  return askMetrics({ q: query, ...range, step }, signal);
 }
 
-/** Joins the responses for consecutive ranges. */
-function joined(answers: MetricsAnswer[]): MetricsAnswer {
-  const all = new Map<string, Series>();
-  for (const { labels, samples = [], exemplars = [] } of answers.flatMap(({ series }) => series ?? [])) {
-    const key = JSON.stringify(labels?.filter((label) => label.key !== '__name__') ?? []);
-    const before = all.get(key);
-    all.set(key, {
-      labels,
-      samples: [...(before?.samples ?? []), ...samples],
-      exemplars: [...(before?.exemplars ?? []), ...exemplars],
-    });
+/** The number of spans behind a series of `rate()`, which has a sample for every step of its range. */
+export function spansIn({ samples = [] }: Series, range: Range): number {
+  let [spans, from] = [0, range.start];
+  for (const { timestampMs, value = 0 } of samples) {
+    const to = Number(timestampMs) / 1000;
+    spans += Number(value) * (to - from);
+    from = to;
   }
-  return { series: [...all.values()] };
+  return Math.round(spans);
 }
 
 /** The part of a range whose steps have values; undefined if none has. */
@@ -170,8 +141,8 @@ export async function valuesOf(query: string, range: Range, signal?: AbortSignal
 }
 
 /** The number of spans that a query selects in a range. */
-export async function countOf(spans: string, range: Range, signal?: AbortSignal, hints = ''): Promise<number> {
-  return Math.round(Number((await valuesOf(`${spans} | count_over_time() ${hints}`, range, signal))[0]?.value ?? 0));
+export async function countOf(spans: string, range: Range, signal?: AbortSignal): Promise<number> {
+  return Math.round(Number((await valuesOf(`${spans} | count_over_time()`, range, signal))[0]?.value ?? 0));
 }
 
 export function labelOf(series: { labels?: Attribute[] }, key: string): string | undefined {

@@ -12,6 +12,8 @@ export interface ServerSettings {
   links: { title: string; url: string }[];
   /** The longest ranges that queries may cover; 0 for no limit. */
   limits: { searchSeconds: number; metricsSeconds: number };
+  /** Of the configured receiver. */
+  otlpHttpPort?: number;
   /** The file systems of the server's local folders. */
   disks?: { use: string; totalBytes: number; usableBytes: number }[];
 }

@@ -23,9 +23,6 @@ let last: Probe | undefined;
 export const askMetrics: typeof stored.askMetrics = (request, signal) =>
   weighted(request.q, (q) => stored.askMetrics({ ...request, q }, signal), signal);
 
-export const countOf: typeof stored.countOf = (spans, range, signal, hints = '') =>
-  weighted(hints, (all) => stored.countOf(spans, range, signal, all), signal);
-
 export const seriesOf: typeof stored.seriesOf = (query, range, signal, step) =>
   weighted(query, (text) => stored.seriesOf(text, range, signal, step), signal);
 

@@ -79,8 +79,8 @@ async function copyText(text: string): Promise<void> {
   field.remove();
 }
 
-/** An error message, with a way to recover if there is one. */
-export function Problem({ failure }: { failure: unknown }) {
+/** An error message, with a way to recover if there is one. `part` says what the page lacks because of it. */
+export function Problem({ failure, part }: { failure: unknown; part?: string }) {
   if (failure === CANCELLED) {
     return null; // Working says it once for the page
   }
@@ -90,8 +90,8 @@ export function Problem({ failure }: { failure: unknown }) {
   const text = failure instanceof Error ? failure.message : String(failure);
   return (
     <p class="note problem" role="alert">
-      {visible(text)}
-      {(failure instanceof TypeError || (failure instanceof ApiError && failure.isTemporary)) && (
+      {visible(part ? `${part}: ${text}` : text)}
+      {(part || failure instanceof TypeError || (failure instanceof ApiError && failure.isTemporary)) && (
         <button type="button" onClick={retry}>
           Try again
         </button>

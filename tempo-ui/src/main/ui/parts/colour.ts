@@ -6,40 +6,19 @@ export interface Colour {
 
 /** Hues that are easy to tell apart, each in a dark and a light shade. Red is left for errors. */
 const HUES = [255, 150, 75, 310, 200, 115, 345];
-const COLOURS = 2 * HUES.length;
-const KEY = 'tempo-colours';
-const MOST_KEPT = 200;
+const [FIRST_HUE, LAST_HUE] = [60, 345];
+const SHADES = 3;
 
-const assigned = new Map<string, number>(stored());
-const uses = Array.from(
-  { length: COLOURS },
-  (_, index) => [...assigned.values()].filter((one) => one === index).length,
-);
-
-function stored(): [string, number][] {
-  try {
-    return Object.entries(JSON.parse(sessionStorage.getItem(KEY) ?? '{}') as Record<string, number>);
-  } catch {
-    return []; // storage is disabled
-  }
-}
-
-/** A service's colour. It gets the least used one, so 14 services all differ, and keeps it in every view of this tab. */
+/** A service's colour. It follows from the name alone (by FNV-1a), so it is the same for everyone. */
 export function hue(service: string): Colour {
-  let index = assigned.get(service);
-  if (index === undefined) {
-    index = uses.indexOf(Math.min(...uses));
-    uses[index]!++;
-    assigned.set(service, index);
-    try {
-      if (assigned.size <= MOST_KEPT) {
-        sessionStorage.setItem(KEY, JSON.stringify(Object.fromEntries(assigned)));
-      }
-    } catch {
-      // The colour is kept until the page is reloaded.
-    }
+  let hash = 0x811c9dc5;
+  for (let i = 0; i < service.length; i++) {
+    hash = Math.imul(hash ^ service.charCodeAt(i), 0x01000193) >>> 0;
   }
-  return hueAt(index);
+  return {
+    '--hue': String(FIRST_HUE + (hash % (LAST_HUE - FIRST_HUE))),
+    '--shade': String(((hash >>> 16) % SHADES) / (SHADES - 1)),
+  };
 }
 
 /** Colours for a list of other things; neighbours differ clearly. */

@@ -91,8 +91,17 @@ function dateText(date: Date, name: keyof typeof DATES): string {
 export function time(millis: number, fraction = false): string {
   const date = new Date(millis);
   const clock = dateText(date, fraction ? 'exactClock' : 'clock');
-  const day = dateText(date, 'day');
-  return day === dateText(new Date(), 'day') ? clock : `${day} ${clock}`;
+  return isToday(millis) ? clock : `${dateText(date, 'day')} ${clock}`;
+}
+
+export function isToday(millis: number): boolean {
+  return dateText(new Date(millis), 'day') === dateText(new Date(), 'day');
+}
+
+/** Two times, in unix milliseconds. The second has a date only if it is another day than the first. */
+export function timeRange(from: number, to: number): string {
+  const [firstDay, lastDay] = [from, to].map((millis) => dateText(new Date(millis), 'day'));
+  return `${time(from)} – ${firstDay === lastDay ? '' : `${lastDay} `}${dateText(new Date(to), 'clock')}`;
 }
 
 /** A tick label on a time axis: the time of day, or the date at midnight. */

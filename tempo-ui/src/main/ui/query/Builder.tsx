@@ -3,7 +3,7 @@ import { useId, useState } from 'preact/hooks';
 import { fieldNames, fieldValues } from '../api/tags';
 import { focusFirst } from '../parts/Parts';
 import type { Range } from '../state/range';
-import { conditionsOf, conditionText, queryOf, type Condition } from './conditions';
+import { conditionsOf, conditionText, FAILED, queryOf, type Condition } from './conditions';
 import { stagesOf, written } from './stages';
 import { COMPARISONS } from './tokens';
 import { conditionOf, scoped } from './typed';
@@ -31,8 +31,8 @@ export function Builder({ query, range, onRun }: Props) {
   const run = (changed: Condition[]) => onRun(written({ ...stages, spans: queryOf(changed) }));
   const find = (field: string, operator: string) =>
     conditions.find((c) => c.field === field && c.operator === operator);
-  const front = [find(SERVICE, '='), find('name', '='), find('status', '='), find('duration', '>=')];
-  const [service, name, status, least] = front;
+  const front = [find(SERVICE, '='), find('name', '='), find(FAILED.field, '='), find('duration', '>=')];
+  const [service, name, outcome, least] = front;
   const set = (old: Condition | undefined, field: string, operator: string, value: string) => {
     const added = value === '' ? [] : [{ field, operator, value }];
     run(old ? conditions.flatMap((c) => (c === old ? added : [c])) : [...conditions, ...added]);
@@ -61,18 +61,20 @@ export function Builder({ query, range, onRun }: Props) {
         onSet={(v) => set(name, 'name', '=', v)}
       />
       <label>
-        <span>Status</span>
-        <select value={status?.value ?? ''} onChange={(event) => set(status, 'status', '=', event.currentTarget.value)}>
+        <span>Outcome</span>
+        <select
+          value={outcome?.value ?? ''}
+          onChange={(event) => set(outcome, FAILED.field, '=', event.currentTarget.value)}
+        >
           <option value="">any</option>
-          <option value="error">error</option>
-          <option value="ok">ok</option>
-          <option value="unset">unset</option>
+          {['failed', 'refused', 'cancelled', 'ok'].map((word) => (
+            <option value={`"${word}"`}>{word}</option>
+          ))}
         </select>
       </label>
       <label>
-        <span>Takes at least</span>
+        <span>Min. duration</span>
         <input
-          class="short"
           placeholder="any"
           value={least?.value ?? ''}
           pattern="\s*[\d.]+\s*(ns|us|µs|ms|s|m|h)?\s*"

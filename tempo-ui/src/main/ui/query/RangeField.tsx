@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 
-import { time, zoneOffset } from '../parts/format';
+import { timeRange, zoneOffset } from '../parts/format';
 import { focusFirst } from '../parts/Parts';
 import { DEFAULT_SINCE, rangeOf } from '../state/range';
 import { change, type View } from '../state/url';
@@ -45,7 +45,7 @@ export function RangeField({ view }: { view: View }) {
   return (
     <div class="range">
       <select aria-label="Time range" value={shown} onChange={selected}>
-        {fixed && <option value="fixed">{`${time(range.start * 1000)} – ${time(range.end * 1000)}`}</option>}
+        {fixed && <option value="fixed">{timeRange(range.start * 1000, range.end * 1000)}</option>}
         {!LENGTHS[since] && <option value={since}>Last {since}</option>}
         {Object.entries(LENGTHS).map(([value, label]) => (
           <option value={value}>{label}</option>

@@ -8,7 +8,13 @@ export interface Condition {
   value: string;
 }
 
-export const FAILED: Condition = { field: 'status', operator: '=', value: 'error' };
+export const FAILED: Condition = { field: 'span:outcome', operator: '=', value: '"failed"' };
+export const TRACE_FAILED: Condition = { ...FAILED, field: 'trace:outcome' };
+
+/** Whether a condition asks for spans with errors, by their outcome or by their status. */
+export function isFailure(condition: Condition): boolean {
+  return [conditionText(FAILED), 'status = error'].includes(conditionText(condition));
+}
 
 export const ROOT: Condition = { field: 'nestedSetParent', operator: '<', value: '0' };
 
@@ -20,7 +26,7 @@ export const ONE_PER_TRACE =
 export const TOP: Condition = { field: '', operator: '', value: `(${ONE_PER_TRACE})` };
 
 /** Selects the top spans of the requests that failed. */
-export const FAILED_REQUESTS = queryOf([FAILED, TOP]);
+export const FAILED_REQUESTS = queryOf([TRACE_FAILED, TOP]);
 
 const SAME: Record<string, string> = {
   'span:name': 'name',
@@ -96,7 +102,7 @@ export function wantsTraces(query: string): boolean {
   const isOfTrace = ({ field, value }: Condition) =>
     value === TOP.value ||
     /^(trace:|traceDuration$|root)/.test(field) ||
-    (ofRoots && [ROOT.field, FAILED.field].includes(field));
+    (ofRoots && [ROOT.field, FAILED.field, 'status'].includes(field));
   return columns.length === 0 && (conditions?.every(isOfTrace) ?? false);
 }
 

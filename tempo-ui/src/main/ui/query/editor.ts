@@ -204,7 +204,7 @@ const look = EditorView.theme({
   '&': { color: 'var(--text)' },
   '&.cm-focused': { outline: 'none' },
   '.cm-scroller': { font: '14px/22px var(--mono)' },
-  '.cm-content': { padding: '9px 0', caretColor: 'var(--text)' },
+  '.cm-content': { padding: '6px 0', caretColor: 'var(--text)' },
   '.cm-line': { padding: '0 12px' },
   '.cm-placeholder': { color: 'var(--soft)' },
   '&.cm-focused .cm-matchingBracket': { color: 'var(--accent)', background: 'var(--accent-wash)' },

@@ -1,9 +1,9 @@
-import { conditionText, FAILED, filterOf, queryOf, type Condition } from './conditions';
+import { conditionText, filterOf, isFailure, queryOf, type Condition } from './conditions';
 import { wordsOf } from './tokens';
 import { plain } from './words';
 
 /** Fields that the filter within a trace refuses, because they depend on other spans. */
-const OF_TRACE = /^(trace:|traceDuration$|root|nestedSet|span:childCount$|parent\.)/;
+const OF_TRACE = /^(trace:|traceDuration$|root|nestedSet|span:(childCount$|call)|parent\.)/;
 
 /** The filter that marks the matches of a search in one of its traces; undefined if there is nothing to mark. */
 export function marksFor(query: string): string | undefined {
@@ -11,9 +11,7 @@ export function marksFor(query: string): string | undefined {
     (one) => !wordsOf(conditionText(one)).some(({ text }) => OF_TRACE.test(text)),
   );
   // Failed spans are marked anyway.
-  return conditions.length === 0 || queryOf(conditions) === queryOf([FAILED])
-    ? undefined
-    : queryOf(conditions.map(withAnyWord));
+  return conditions.every(isFailure) ? undefined : queryOf(conditions.map(withAnyWord));
 }
 
 /** The words of a search may be in different spans, so each span that has one of them is marked. */

@@ -80,7 +80,9 @@ function asksForErrors(query: string): boolean {
   const tokens = wordsOf(query).map(({ text }) => text);
   return tokens.some(
     (text, i) =>
-      /^event\.exception\.|^(span:)?statusMessage$/.test(text) || (text === 'error' && tokens[i - 1] === '='),
+      /^event\.exception\.|^(span:)?statusMessage$/.test(text) ||
+      (text === 'error' && tokens[i - 1] === '=') ||
+      (text.endsWith(':outcome') && tokens[i + 1] === (tokens[i + 2] === '"ok"' ? '!=' : '=')),
   );
 }
 

@@ -1,4 +1,4 @@
-import { occupied, seriesOf } from '../api/metrics';
+import { occupied, seriesOf, stepOf, type MetricsAnswer, type Series } from '../api/metrics';
 import type { Range } from '../state/range';
 import { conditionsOf, narrowed } from './conditions';
 import { stagesOf } from './stages';
@@ -35,24 +35,31 @@ export function inTracesOf(query: string, expression: string): string {
 
 /** Whether a query leaves open which of a service's spans are meant. */
 export function leavesSpansOpen(query: string): boolean {
-  return conditionsOf(selecting(query))?.every(({ field }) => /^(resource\.|status$|duration$)/.test(field)) ?? false;
+  return (
+    conditionsOf(selecting(query))?.every(({ field }) => /^(resource\.|status$|span:outcome$|duration$)/.test(field)) ??
+    false
+  );
 }
 
 const SHORTEST_SECONDS = 60;
 
 /** The part of a range that has spans, if that is under a quarter of it; else the whole range. */
 export async function fitted(spans: string, range: Range, signal: AbortSignal): Promise<Range> {
-  const length = range.end - range.start;
-  const part = occupied(
-    (await seriesOf(`${spans} | count_over_time() with (exemplars=false, sample=true)`, range, signal)).series ?? [],
-    range,
-  );
-  if (!part || 4 * Math.max(SHORTEST_SECONDS, part.end - part.start) >= length) {
-    return range;
+  const query = `${spans} | count_over_time() with (exemplars=false, sample=true)`;
+  return (await fittedSeries(range, (part) => seriesOf(query, part, signal))).range;
+}
+
+/** Asks for series, and again for a part of the range as long as they fill under a quarter of it. */
+export async function fittedSeries(
+  range: Range,
+  ask: (part: Range) => Promise<MetricsAnswer>,
+  shortestSeconds = SHORTEST_SECONDS,
+): Promise<{ range: Range; series: Series[] }> {
+  const { series = [] } = await ask(range);
+  const part = occupied(series, range);
+  if (!part || stepOf(range) === 1 || 4 * Math.max(shortestSeconds, part.end - part.start) >= range.end - range.start) {
+    return { range, series };
   }
-  return fitted(
-    spans,
-    { start: Math.max(range.start, Math.min(part.start, part.end - SHORTEST_SECONDS)), end: part.end },
-    signal,
-  );
+  const start = Math.max(range.start, Math.min(part.start, part.end - shortestSeconds));
+  return fittedSeries({ start, end: part.end }, ask, shortestSeconds);
 }

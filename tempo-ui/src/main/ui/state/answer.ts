@@ -17,17 +17,21 @@ export interface Answer<T> {
 
 /**
  * Sends the request on mount, and again whenever one of `causes` changes. The user can cancel it. A request may `show`
- * what it has so far, which stays if it fails.
+ * what it has so far, which stays if it fails. The page does not show that it waits for a request `inBackground`.
  */
 export function useAnswer<T>(
   ask: (signal: AbortSignal, show: (interim: T) => void) => Promise<T>,
   causes: unknown[],
+  { inBackground = false } = {},
 ): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T>>({ running: true });
   const retries = useRetries(answer.failure);
   useEffect(() => {
     let interim: T | undefined;
     const work = new Work(() => setAnswer({ value: interim, failure: CANCELLED, running: false }));
+    if (inBackground) {
+      work.end();
+    }
     const due = performance.now() + INTERIM_AFTER_MS;
     let timer: number | undefined;
     const show = (value: T) => {

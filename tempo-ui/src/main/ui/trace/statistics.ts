@@ -1,6 +1,6 @@
 import { fieldName } from '../api/tags';
 import { literalOf, textOf } from '../api/values';
-import { ABSENT, ERROR, KINDS, nameOf, serviceOf, type Trace } from './model';
+import { ABSENT, endOf, ERROR, KINDS, nameOf, serviceOf, type Trace } from './model';
 import type { Details } from './otlp';
 
 export interface Group {
@@ -9,7 +9,7 @@ export interface Group {
   filter: string | undefined;
   spans: number;
   errors: number;
-  /** Nanoseconds: the sum of durations. */
+  /** Nanoseconds in which any of the spans ran; where `self` is not known, the sum of their durations. */
   total: number;
   /** Nanoseconds without children; undefined if it is not known. */
   self: number | undefined;
@@ -27,6 +27,7 @@ export const BY = { service: 'Service', name: 'Operation', kind: 'Kind' };
  */
 export function groupsOf(trace: Trace, by: string, detailsOf: (place: number) => Details | undefined): Group[] {
   const found = new Map<unknown, Group>();
+  const members = new Map<Group, number[]>();
   const waited = new Float64Array(trace.count);
   trace.path.place.forEach((place, i) => (waited[place]! += trace.path.to[i]! - trace.path.from[i]!));
   for (let place = 0; place < trace.count; place++) {
@@ -39,14 +40,23 @@ export function groupsOf(trace: Trace, by: string, detailsOf: (place: number) =>
       const [name, filter] = described(trace, place, by, detailsOf);
       group = { name, filter, spans: 0, errors: 0, total: 0, self: 0, path: 0 };
       found.set(key, group);
+      members.set(group, []);
     }
     group.spans++;
     group.errors += trace.status[place] === ERROR ? 1 : 0;
-    group.total += trace.length[place]!;
+    members.get(group)!.push(place);
     group.self! += trace.self[place]!;
     group.path! += waited[place]!;
   }
+  members.forEach((places, group) => (group.total = covered(trace, places)));
   return [...found.values()].sort((a, b) => b.self! - a.self!);
+}
+
+/** The time that spans cover together. Sorting starts and ends separately leaves their union as it is. */
+function covered(trace: Trace, places: number[]): number {
+  const starts = Float64Array.from(places, (place) => trace.from[place]!).sort();
+  const ends = Float64Array.from(places, (place) => endOf(trace, place)).sort();
+  return ends.reduce((sum, end, i) => sum + end - Math.max(starts[i]!, ends[i - 1] ?? -Infinity), 0);
 }
 
 function keyOf(trace: Trace, place: number, by: string, detailsOf: (place: number) => Details | undefined): unknown {

@@ -27,7 +27,7 @@ interface Props {
 export function ComparedSpans(props: Props) {
   const { first, second, both, changes } = props;
   // With room for a text after the last bar.
-  const window: Window = { from: 0, to: Math.max(1, both.trace.duration * 1.14) };
+  const window: Window = { from: 0, to: Math.max(1, both.trace.duration * 1.25) };
   return (
     <SpanTree
       {...props}
@@ -42,6 +42,9 @@ export function ComparedSpans(props: Props) {
         const now = timesIn(both.trace, second, both.b, row, window);
         const all = [...before.bars, ...now.bars];
         const place = { from: Math.min(...all.map(({ from }) => from)), to: Math.max(...all.map(({ to }) => to)) };
+        const wanted = Math.min(WIDEST, (row.run < 0 ? 1 : 1.6) * WIDER * label);
+        // A label that does not fit before the bars goes after them, never on them.
+        const fitsBefore = (100 * place.from) / window.to > wanted;
         return (
           <>
             {before.bars.map((part) => (
@@ -50,7 +53,7 @@ export function ComparedSpans(props: Props) {
             {now.bars.map((part) => (
               <Bar window={window} kind="after" {...part} />
             ))}
-            <Beside window={window} {...place} label={Math.min(WIDEST, (row.run < 0 ? 1 : 1.6) * WIDER * label)}>
+            <Beside window={window} {...place} label={fitsBefore ? wanted : 0}>
               {textFor(changes[row.place]!, row, before, now)}
             </Beside>
           </>

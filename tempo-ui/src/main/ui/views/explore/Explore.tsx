@@ -1,16 +1,16 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import { labelOf } from '../../api/metrics';
-import { SERVICE } from '../../api/releases';
+import { labelOf, spansIn, unitOf, type Series } from '../../api/metrics';
+import { SERVICE, type Release } from '../../api/releases';
 import { useMeasurable } from '../../api/server';
-import { countOf, seriesOf, valuesOf } from '../../api/traffic';
+import { seriesOf } from '../../api/traffic';
 import { Chart } from '../../parts/Chart';
 import { amount } from '../../parts/format';
 import { OnlyTheLast, Problem } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
 import { FAILED, narrowed } from '../../query/conditions';
 import { QueryBar } from '../../query/QueryBar';
-import { alsoWith, fitted, leavesSpansOpen, REQUESTS, selecting } from '../../query/spanFilters';
+import { alsoWith, fittedSeries, leavesSpansOpen, REQUESTS, selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { linkTo, useView, type View } from '../../state/url';
@@ -45,24 +45,10 @@ function Measures({ view, range }: { view: View; range: Range }) {
   const spans = of === 'requests' ? alsoWith(query, REQUESTS) : selecting(query);
   const { value, failure, running } = useAnswer(
     async (signal) => {
-      const [failing, quantiles] = [narrowed(spans, FAILED), `${spans} | quantile_over_time(duration, .5, .95, .99)`];
+      const ask = (part: Range) => seriesOf(`${spans} | rate() with (exemplars=false)`, part, signal);
       // A range that the user has chosen stays as it is.
-      const shown = view.start ? range : await fitted(spans, range, signal);
-      const [rate, errors, duration, all, failed, overall] = await Promise.all([
-        seriesOf(`${spans} | rate()`, shown, signal),
-        seriesOf(`${failing} | rate()`, shown, signal),
-        seriesOf(quantiles, shown, signal),
-        countOf(spans, range, signal),
-        countOf(failing, range, signal),
-        valuesOf(quantiles, range, signal),
-      ]);
-      const durations = Object.fromEntries(
-        overall.map((one) => [
-          `p${Math.round(100 * Number(labelOf(one, 'p')))}`,
-          amount(Number(one.value ?? 0), 'seconds'),
-        ]),
-      );
-      return { spans, rate, errors, duration, range: shown, all, failed, durations };
+      const rate = await fittedSeries(range, ask, view.start ? Infinity : undefined);
+      return { ...rate, spans, all: spansIn(rate.series[0] ?? {}, rate.range) };
     },
     [spans, range, view.tenant],
   );
@@ -70,8 +56,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
   const by = view.by ?? (query.includes(SERVICE) ? 'name' : SERVICE);
   const order = ORDERS[view.order ?? ''] ? view.order! : 'count';
   const grouped = useAnswer(
-    async (signal) =>
-      value && { by, range: value.range, groups: await groupsOf(value.spans, by, range, value.range, signal) },
+    async (signal) => value && { by, range: value.range, groups: await groupsOf(value.spans, by, value.range, signal) },
     [value, by],
   );
   const groups = useMemo(
@@ -90,7 +75,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
       {failure !== undefined && <Problem failure={failure} />}
       {value && (
         <div class={running ? 'charts older' : 'charts'}>
-          {view.by && grouped.value ? (
+          {view.by ? (
             <>
               <Chart title={noun} series={lines('rate')} range={value.range} unit="per second" releases={releases} />
               <Chart
@@ -112,30 +97,38 @@ function Measures({ view, range }: { view: View; range: Range }) {
             <>
               <Chart
                 title={noun}
-                series={value.rate.series ?? []}
+                series={value.series}
                 range={value.range}
                 unit="per second"
                 releases={releases}
                 totals={{ all: `${value.all.toLocaleString('en')} in all` }}
               />
-              <Chart
+              <Measure
                 title="Errors"
-                series={value.errors.series ?? []}
+                query={`${narrowed(value.spans, FAILED)} | rate()`}
                 range={value.range}
-                unit="per second"
                 releases={releases}
                 bad
-                totals={{
-                  all: `${value.failed.toLocaleString('en')} in all · ${amount(value.failed / Math.max(1, value.all), 'share')}`,
+                totalsOf={([series = {}], part) => {
+                  const failed = spansIn(series, part);
+                  return {
+                    all: `${failed.toLocaleString('en')} in all · ${amount(failed / Math.max(1, value.all), 'share')}`,
+                  };
                 }}
               />
-              <Chart
+              <Measure
                 title="Duration"
-                series={value.duration.series ?? []}
+                query={`${value.spans} | quantile_over_time(duration, .5, .95, .99)`}
                 range={value.range}
-                unit="seconds"
                 releases={releases}
-                totals={value.durations}
+                totalsOf={(series) =>
+                  Object.fromEntries(
+                    series.map((one) => [
+                      `p${Math.round(100 * Number(labelOf(one, 'p')))}`,
+                      amount(one.overall ?? 0, 'seconds'),
+                    ]),
+                  )
+                }
               />
             </>
           )}
@@ -158,7 +151,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
         value && (
           <section class={grouped.running ? 'groups older' : 'groups'}>
             <GroupChoices view={view} by={by} of={of} range={range} />
-            {grouped.failure !== undefined && <Problem failure={grouped.failure} />}
+            {grouped.failure !== undefined && <Problem failure={grouped.failure} part="No table" />}
             {grouped.value && groups.length > 0 && (
               <GroupTable {...grouped.value} view={view} groups={groups} order={order} spans={spans} noun={noun} />
             )}
@@ -166,5 +159,33 @@ function Measures({ view, range }: { view: View; range: Range }) {
         )
       )}
     </>
+  );
+}
+
+interface MeasureProps {
+  title: string;
+  query: string;
+  range: Range;
+  releases: Release[] | undefined;
+  bad?: boolean;
+  totalsOf(series: Series[], range: Range): Record<string, string>;
+}
+
+/** A chart that loads and fails on its own. */
+function Measure({ query, range, totalsOf, ...chart }: MeasureProps) {
+  const { value, failure } = useAnswer(
+    async (signal) => ({ range, series: (await seriesOf(query, range, signal)).series ?? [] }),
+    [query, range],
+  );
+  return value ? (
+    <Chart {...chart} {...value} unit={unitOf(query)} totals={totalsOf(value.series, value.range)} />
+  ) : (
+    <div class="chart">
+      {failure === undefined ? (
+        <p class="hint">{`${chart.title} …`}</p>
+      ) : (
+        <Problem failure={failure} part={chart.title} />
+      )}
+    </div>
   );
 }

@@ -1,8 +1,8 @@
-import { labelLiteral, labelOf, stepOf, type Series } from '../../api/metrics';
+import { labelLiteral, labelOf, spansIn, stepOf, type Series } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
 import { seriesOf, valuesOf } from '../../api/traffic';
 import { textOf } from '../../api/values';
-import { conditionText, narrowed, type Condition } from '../../query/conditions';
+import { conditionText, FAILED, narrowed, type Condition } from '../../query/conditions';
 import { alsoWith } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
 import { changeIn, type Change, type Step } from './trend';
@@ -38,20 +38,13 @@ export const ORDERS: Record<string, (group: Group) => number> = {
 const MOST_WITH_STEPS = 200;
 const LARGEST = 30;
 
-/**
- * Groups the spans of a range by a field. Operations of different services are different groups.
- *
- * @param shown the part of the range that has steps
- */
-export async function groupsOf(
-  spans: string,
-  by: string,
-  range: Range,
-  shown: Range,
-  signal: AbortSignal,
-): Promise<Group[]> {
+/** Fields with so few values that all groups get steps, without counting them first. */
+const FEW_VALUES = [SERVICE, 'kind', 'status'];
+
+/** Groups the spans of a range by a field. Operations of different services are different groups. */
+export async function groupsOf(spans: string, by: string, range: Range, signal: AbortSignal): Promise<Group[]> {
   const fields = by === 'name' ? [SERVICE, by] : [by];
-  const [byFields, byStatusToo] = [fields, [...new Set([...fields, 'status'])]].map(
+  const [byFields, byOutcomeToo] = [fields, [...new Set([...fields, FAILED.field])]].map(
     (list) => `by (${list.join(', ')})`,
   );
   const found = new Map<string, Group>();
@@ -72,51 +65,62 @@ export async function groupsOf(
     return group;
   };
 
-  const [counts, times] = await Promise.all([
-    valuesOf(`${spans} | count_over_time() ${byStatusToo}`, range, signal),
-    valuesOf(`${spans} | quantile_over_time(duration, .5, .95, .99) ${byFields}`, range, signal),
-  ]);
-  for (const series of counts) {
+  const quantiles = `quantile_over_time(duration, .5, .95, .99) ${byFields}`;
+  const addCount = (series: Series, count: number) => {
     const group = groupOf(series);
-    const count = Math.round(Number(series.value ?? 0));
     group.spans += count;
     group.failed += isFailed(series) ? count : 0;
-  }
-  for (const series of times) {
-    groupOf(series).quantiles[['0.5', '0.95', '0.99'].indexOf(labelOf(series, 'p') ?? '')] = Number(series.value ?? 0);
-  }
-  const groups = [...found.values()].filter((group) => group.spans > 0).sort((a, b) => b.spans - a.spans);
+  };
+  const setQuantile = (series: Series, seconds: number) =>
+    (groupOf(series).quantiles[['0.5', '0.95', '0.99'].indexOf(labelOf(series, 'p') ?? '')] = seconds);
+  const largestFirst = () => [...found.values()].filter((group) => group.spans > 0).sort((a, b) => b.spans - a.spans);
 
-  const largest = groups
-    .slice(0, LARGEST)
-    .flatMap(({ conditions }) => (conditions ? `(${conditions.map(conditionText).join(' && ')})` : []));
-  const followed = groups.length > MOST_WITH_STEPS ? alsoWith(spans, largest.join(' || ') || 'false') : spans;
-  const stepsOf = async (measure: string, record: (step: Step, value: number, series: Series) => void) => {
-    for (const series of (await seriesOf(`${followed} | ${measure} with (exemplars=false)`, shown, signal)).series ??
-      []) {
-      const { steps } = groupOf(series);
-      for (const { timestampMs, value } of series.samples ?? []) {
-        const step = steps.get(Number(timestampMs)) ?? { rate: 0, failing: 0, p50: 0, p95: 0 };
-        steps.set(Number(timestampMs), step);
-        record(step, Number(value ?? 0), series);
-      }
+  const countsFirst = !FEW_VALUES.includes(by);
+  if (countsFirst) {
+    const counts = await valuesOf(`${spans} | count_over_time() ${byOutcomeToo}`, range, signal);
+    counts.forEach((series) => addCount(series, Math.round(Number(series.value ?? 0))));
+  }
+  let followed = spans;
+  if (found.size > MOST_WITH_STEPS) {
+    const times = await valuesOf(`${spans} | ${quantiles}`, range, signal);
+    times.forEach((series) => setQuantile(series, Number(series.value ?? 0)));
+    const largest = largestFirst()
+      .slice(0, LARGEST)
+      .flatMap(({ conditions }) => (conditions ? `(${conditions.map(conditionText).join(' && ')})` : []));
+    followed = alsoWith(spans, largest.join(' || ') || 'false');
+  }
+
+  const stepsOf = async (measure: string) =>
+    (await seriesOf(`${followed} | ${measure} with (exemplars=false)`, range, signal)).series ?? [];
+  const addSteps = (series: Series, measure: keyof Step) => {
+    const { steps } = groupOf(series);
+    for (const { timestampMs, value } of series.samples ?? []) {
+      const step = steps.get(Number(timestampMs)) ?? { rate: 0, failing: 0, p50: 0, p95: 0 };
+      steps.set(Number(timestampMs), step);
+      step[measure] += Number(value ?? 0);
     }
   };
-  await Promise.all([
-    stepsOf(`rate() ${byStatusToo}`, (step, value, series) => {
-      step.rate += value;
-      step.failing += isFailed(series) ? value : 0;
-    }),
-    stepsOf(
-      `quantile_over_time(duration, .5, .95) ${byFields}`,
-      (step, value, series) => (step[labelOf(series, 'p') === '0.5' ? 'p50' : 'p95'] = value),
-    ),
-  ]);
-  return groups.map((group) => ({ ...group, change: changeIn(group.steps, shown, stepOf(shown)) }));
+  const [rates, times] = await Promise.all([stepsOf(`rate() ${byOutcomeToo}`), stepsOf(quantiles)]);
+  for (const series of rates) {
+    addSteps(series, 'rate');
+    if (isFailed(series)) {
+      addSteps(series, 'failing');
+    }
+    if (!countsFirst) {
+      addCount(series, spansIn(series, range));
+    }
+  }
+  for (const series of times) {
+    setQuantile(series, series.overall ?? 0);
+    if (labelOf(series, 'p') !== '0.99') {
+      addSteps(series, labelOf(series, 'p') === '0.5' ? 'p50' : 'p95');
+    }
+  }
+  return largestFirst().map((group) => ({ ...group, change: changeIn(group.steps, range, stepOf(range)) }));
 }
 
 function isFailed(series: Series): boolean {
-  return labelOf(series, 'status') === 'error';
+  return labelOf(series, FAILED.field) === 'failed';
 }
 
 function valueOf(series: Series, field: string): { text?: string; condition?: Condition } {

@@ -7,7 +7,7 @@ import { useWidth } from '../../parts/Parts';
 import { ReleaseMarks } from '../../parts/ReleaseMarks';
 import type { Selection } from '../../query/selection';
 
-const HEIGHT = 196;
+const HEIGHT = 144;
 const LEFT = 56;
 const RIGHT = 12;
 const TOP = 14;

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import { tracesOf } from '../../api/search';
+import { serverSettings } from '../../api/server';
 import { suggest, type Suggestions } from '../../api/text';
 import { visible } from '../../api/values';
 import { time } from '../../parts/format';
@@ -11,12 +12,13 @@ import { currentView, linkTo, type View } from '../../state/url';
 import { startMillis } from './Results';
 
 const REACHES_BACK = 7 * 86400;
+const OTLP_HTTP_PORT = 4318;
 const DAY = 86400;
 const LOOK_AGAIN_MILLIS = 2000;
 
 /** Times are those of the newest trace, in unix milliseconds. */
 type Reason =
-  | { kind: 'no spans' }
+  | { kind: 'no spans'; port: number }
   | { kind: 'none then'; newest: number }
   | { kind: 'none match'; advice?: Suggestions; last?: number };
 
@@ -47,7 +49,7 @@ export function NoResults({ view, range, onSpans }: { view: View; range: Range; 
       }
       const newest = await newestOf('{}', { start: now - REACHES_BACK + 60, end: now }, signal);
       if (newest === undefined) {
-        setReason({ kind: 'no spans' });
+        setReason({ kind: 'no spans', port: (await serverSettings()).otlpHttpPort ?? OTLP_HTTP_PORT });
         again = setTimeout(() => void look().catch(() => {}), LOOK_AGAIN_MILLIS);
       } else if (newest / 1000 >= range.start && !view.end) {
         onSpans();
@@ -65,7 +67,7 @@ export function NoResults({ view, range, onSpans }: { view: View; range: Range; 
     return null;
   }
   if (reason.kind === 'no spans') {
-    return <FirstSpan />;
+    return <FirstSpan port={reason.port} />;
   }
   if (reason.kind === 'none then') {
     return (
@@ -134,8 +136,8 @@ function hourAround(millis: number, view: View): string {
   return linkTo({ ...view, since: undefined, start: String(start), end: String(end) });
 }
 
-function FirstSpan() {
-  const endpoint = `http://${location.hostname}:4318`;
+function FirstSpan({ port }: { port: number }) {
+  const endpoint = `http://${location.hostname}:${port}`;
   // The tenant comes from the URL, and ends up in a shell command.
   const tenant = currentView().tenant?.replace(/[^\w.-].*/s, '');
   const [one] = useState(() => oneSpan(endpoint, tenant));
@@ -157,7 +159,7 @@ function FirstSpan() {
       {['localhost', '127.0.0.1', '[::1]'].includes(location.hostname) && (
         <p>
           From another machine or a container, put this machine's address in place of <code>{location.hostname}</code>,
-          and start the server with <code>-distributor.receivers.otlp.http.endpoint=0.0.0.0:4318</code>.
+          and start the server with <code>-distributor.receivers.otlp.http.endpoint=0.0.0.0:{port}</code>.
         </p>
       )}
       <p>Or send a single span:</p>

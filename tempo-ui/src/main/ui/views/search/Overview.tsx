@@ -1,7 +1,8 @@
 import type { FoundTrace } from '../../api/search';
 import { measurable } from '../../api/server';
+import { Problem } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
-import { asksForRoots, FAILED, narrowed, TOP, wantsTraces } from '../../query/conditions';
+import { asksForRoots, FAILED, narrowed, TOP, TRACE_FAILED, wantsTraces } from '../../query/conditions';
 import { selecting } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
@@ -10,49 +11,77 @@ import type { View } from '../../state/url';
 import { densityOf } from './density';
 import { Heatmap } from './Heatmap';
 import { Scatter } from './Scatter';
+import { WrongNow } from './WrongNow';
 
 const TRACE_DURATION = 'trace:duration';
 
 /**
- * The unit that a search counts: traces, unless its query asks for specific spans. The queries select one span for
- * each, and for each failed one. A trace has failed if its root has.
+ * The unit that a search counts: traces, unless its query asks for specific spans. `all` selects one span for
+ * each; `field` is its duration, and `outcome` says whether it has failed.
  */
-export function countedBy(query: string): { noun: 'trace' | 'span'; field: string; all: string; failed: string } {
+export function countedBy(query: string): { noun: 'trace' | 'span'; field: string; all: string; outcome: string } {
   const spans = selecting(query);
   const noun = wantsTraces(spans) ? 'trace' : 'span';
   // The index answers both of these forms, but not a mixture of them.
-  const [all, field] =
-    noun === 'trace' && !asksForRoots(spans) ? [narrowed(spans, TOP), TRACE_DURATION] : [spans, 'duration'];
-  return { noun, field, all, failed: narrowed(all, FAILED) };
+  return noun === 'trace' && !asksForRoots(spans)
+    ? { noun, all: narrowed(spans, TOP), field: TRACE_DURATION, outcome: TRACE_FAILED.field }
+    : { noun, all: spans, field: 'duration', outcome: FAILED.field };
 }
 
 /** A chart of all matches by time and duration: each trace if all are listed, else a heatmap of counts. */
 export function Overview({
   traces,
   more,
+  isListed,
   range,
   view,
 }: {
   traces: FoundTrace[];
   more: boolean;
+  /** Whether the search has ended. */
+  isListed: boolean;
   range: Range;
   view: View;
 }) {
   const counted = countedBy(view.q ?? '');
   const { field } = counted;
   const shown = !measures(view.q ?? '');
-  const { value: density, running } = useAnswer(
+  const {
+    value: density,
+    running,
+    failure,
+  } = useAnswer(
     async (signal) => (more && shown ? densityOf(counted, field, (await measurable(range)).range, signal) : undefined),
     [more, shown, counted.all, range, view.tenant],
   );
-  const { value: releases } = useReleases(
-    density && { start: density.times[0]! / 1000, end: density.times.at(-1)! / 1000 },
-  );
+  const charted = density && { start: density.times[0]! / 1000, end: density.times.at(-1)! / 1000 };
+  const { value: releases } = useReleases(charted);
   if (!shown) {
     return null;
   }
-  if (more && density) {
-    return <Heatmap density={density} noun={counted.noun} releases={releases} chosen={{ view, field }} />;
-  }
-  return more && running ? <div class="durations" /> : <Scatter traces={traces} view={view} field={TRACE_DURATION} />;
+  const isCounted = more && (running || density !== undefined);
+  return (
+    <div class="overview">
+      <div>
+        {!isCounted ? (
+          <Scatter traces={traces} view={view} field={TRACE_DURATION} />
+        ) : density ? (
+          <Heatmap density={density} noun={counted.noun} releases={releases} chosen={{ view, field }} />
+        ) : (
+          <div class="durations" />
+        )}
+        <p class="chart-key">
+          <span class={isCounted ? 'all' : ''}>
+            {isCounted ? `${counted.noun}s by start and duration` : 'A dot is a trace, by start and duration'}
+          </span>
+          <span class="failed">failed</span>
+          <span>Drag over a part to see what sets it apart</span>
+        </p>
+        {failure !== undefined && <Problem failure={failure} part="The chart has only the listed traces" />}
+      </div>
+      {!view.q && !view.end && isListed && !running && (
+        <WrongNow range={{ start: charted?.start ?? range.start, end: range.end }} tenant={view.tenant} />
+      )}
+    </div>
+  );
 }

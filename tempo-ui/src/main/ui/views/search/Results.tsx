@@ -3,9 +3,9 @@ import type { JSX } from 'preact';
 import { requestOf, type FoundTrace } from '../../api/search';
 import { textAt, textOf, visible } from '../../api/values';
 import { Failure, outcomeLabel } from '../../parts/Failure';
-import { count, duration, shortened, time } from '../../parts/format';
+import { count, duration, isToday, shortened, time } from '../../parts/format';
 import { Service } from '../../parts/Parts';
-import { FAILED, FAILED_REQUESTS, filterOf, queryOf, ROOT, wantsTraces } from '../../query/conditions';
+import { filterOf, isFailure, wantsTraces } from '../../query/conditions';
 import { marksFor } from '../../query/marks';
 import { stagesOf } from '../../query/stages';
 import { linkTo, type View } from '../../state/url';
@@ -30,8 +30,12 @@ export function hasFailed(trace: FoundTrace): boolean {
   return trace.outcome === 'failed';
 }
 
-export function hasErrors(trace: FoundTrace): boolean {
-  return Object.values(trace.serviceStats ?? {}).some(({ errorCount }) => errorCount);
+/** SDKs export every five seconds, each process at its own time. */
+const ARRIVING_MILLIS = 7000;
+
+/** Whether a trace ended so recently that some of its spans may not have been sent yet. */
+export function isArriving(trace: FoundTrace): boolean {
+  return Math.abs(Date.now() - startMillis(trace) - nanosOf(trace) / 1e6) < ARRIVING_MILLIS;
 }
 
 /**
@@ -39,10 +43,7 @@ export function hasErrors(trace: FoundTrace): boolean {
  * marks them anyway.
  */
 function onlyFailed(query: string): boolean {
-  return (
-    stagesOf(query).columns.length === 0 &&
-    [queryOf([FAILED]), queryOf([FAILED, ROOT]), FAILED_REQUESTS].includes(queryOf(filterOf(query) ?? []))
-  );
+  return stagesOf(query).columns.length === 0 && (filterOf(query)?.every(isFailure) ?? false);
 }
 
 /** A link to a trace that highlights the search's matches in it. */
@@ -69,7 +70,9 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
   const query = view.q ?? '';
   const { columns } = stagesOf(query);
   return (
-    <div class={onChoose ? 'results' : 'results fixed'}>
+    <div
+      class={`results${onChoose ? '' : ' fixed'}${traces.every((trace) => isToday(startMillis(trace))) ? '' : ' dated'}`}
+    >
       <div class="headings" aria-hidden="true">
         <span>Start</span>
         <span>Trace</span>
@@ -147,6 +150,11 @@ function Row({ trace, longest, view }: { trace: FoundTrace; longest: number; vie
           <span class="badge handled" title={visible(trace.otherErrors?.[0]?.message ?? '')}>
             {count(trace.otherErrorCount ?? errors, trace.outcome === 'handled' ? 'handled error' : 'error')}
           </span>
+        )}
+        {isArriving(trace) && (
+          <em class="arriving" title="Applications send their spans every few seconds, so some may still be missing">
+            still arriving
+          </em>
         )}
       </span>
       <span class="long">

@@ -24,7 +24,7 @@ export function Search() {
   const [chosen, setChosen] = useState<string[]>([]);
   const [restored] = useState(takeResults);
   const { state, showMore } = useSearch(view, limit, runs, restored?.state);
-  const { answer, range, running, cancelled, failure } = state;
+  const { answer, range, settled, running, cancelled, failure } = state;
   const answered = { ...view, q: state.query };
   useLayoutEffect(() => {
     if (restored) {
@@ -46,7 +46,10 @@ export function Search() {
   }, [query]);
 
   const traces = view.order === 'longest' ? (answer.traces ?? []) : newestFirst(answer.traces ?? []);
-  const more = answer.nextPage !== undefined || ((running || Boolean(cancelled)) && traces.length >= limit);
+  const more =
+    settled !== undefined ||
+    answer.nextPage !== undefined ||
+    ((running || Boolean(cancelled)) && traces.length >= limit);
   const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
   const nothing = traces.length === 0 && !running && !cancelled && failure === undefined && !calculates(query);
   const status = cancelled && <span>The search was cancelled before it had looked everywhere.</span>;
@@ -60,10 +63,25 @@ export function Search() {
       {traces.length === 0 && cancelled && <div class="summary">{status}</div>}
       {traces.length > 0 && (
         <>
-          <Overview traces={traces} more={more} range={range} view={answered} />
+          <Overview
+            isListed={!running || answer.nextPage !== undefined}
+            traces={traces}
+            more={more}
+            range={range}
+            view={answered}
+          />
           <div class="summary">
             <Summary traces={traces} more={more} range={range} view={answered} />
             {status}
+            {settled && (
+              <a
+                class="quiet"
+                href={linkTo({ ...view, arriving: 'true' })}
+                title="The list leaves out the last seconds, whose traces may still lack spans"
+              >
+                Show traces still arriving
+              </a>
+            )}
             {chosen.length > 0 && (
               <a
                 class="button"

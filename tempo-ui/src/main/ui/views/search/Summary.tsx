@@ -1,98 +1,94 @@
-import { countOf } from '../../api/metrics';
+import { countOf, labelOf, valuesOf } from '../../api/metrics';
 import type { FoundTrace } from '../../api/search';
 import { measurable } from '../../api/server';
-import { amount, count } from '../../parts/format';
-import { FAILED, narrowed, ONE_PER_TRACE, ROOT, TOP } from '../../query/conditions';
-import { hasPipe, inTracesOf, selecting } from '../../query/spanFilters';
+import { count } from '../../parts/format';
+import { Problem } from '../../parts/Parts';
+import {
+  FAILED,
+  filterOf,
+  isFailure,
+  narrowed,
+  ONE_PER_TRACE,
+  TRACE_FAILED,
+  type Condition,
+} from '../../query/conditions';
+import { hasPipe, inTracesOf } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { linkTo, type View } from '../../state/url';
 import { countedBy } from './Overview';
-import { hasErrors, hasFailed } from './Results';
 
-/** From this number of matches on, the server may count a sample. */
-const SAMPLED = 200_000;
+const TRACE_HAS_ERRORS: Condition = { ...TRACE_FAILED, operator: '!=', value: '"ok"' };
 
-function figure(number: number): string {
-  return number < SAMPLED ? number.toLocaleString('en') : `about ${amount(number, 'count')}`;
-}
-
-/** How many traces are listed and how many there are, with a link to those that failed. The link finds as many as it says. */
-export function Summary({
-  traces,
-  more,
-  range,
-  view,
-}: {
+interface Props {
   traces: FoundTrace[];
   more: boolean;
   range: Range;
   view: View;
-}) {
+}
+
+/** How many traces are listed and how many there are, with a link to those that failed. The link finds as many as it says. */
+export function Summary({ traces, more, range, view }: Props) {
   const query = view.q ?? '';
-  const { noun, all, failed: failing } = countedBy(query);
+  const { noun, all, outcome } = countedBy(query);
   const ofSpans = noun === 'span';
-  const onlyFailed = narrowed(query, FAILED) === query;
-  const listedFailed = traces.filter(hasFailed).length;
-  const { value, running } = useAnswer(
+  const onlyFailed = ofSpans && filterOf(query)?.some(isFailure);
+  const needsCount = !measures(query) && (more || (ofSpans && !onlyFailed));
+  const { value, running, failure } = useAnswer(
     async (signal) => {
+      if (!needsCount) {
+        return undefined;
+      }
       const covered = await measurable(range);
-      const ask = (spans: string, wanted: boolean) =>
-        wanted && !measures(query) ? countOf(spans, covered.range, signal, 'with (sample=true)') : 0;
-      const [traces, spans, failed, failedRoots, withErrors] = await Promise.all([
-        ask(ofSpans ? inTracesOf(all, ONE_PER_TRACE) : all, more && !hasPipe(all)),
-        ask(all, more && ofSpans),
-        ask(failing, (more || ofSpans || listedFailed > 0) && !onlyFailed),
-        ask(narrowed(selecting(query), FAILED, ROOT), more && !ofSpans && !onlyFailed),
-        ask(inTracesOf(narrowed(selecting(query), FAILED), ONE_PER_TRACE), more && !ofSpans && !onlyFailed),
+      const [series, matchingTraces] = await Promise.all([
+        valuesOf(`${all} | count_over_time() by (${outcome})`, covered.range, signal),
+        more && ofSpans && !hasPipe(all) ? countOf(inTracesOf(all, ONE_PER_TRACE), covered.range, signal) : 0,
       ]);
-      return { traces, spans, failed, failedRoots, withErrors, only: covered.only };
+      const outcomes = series.map((one) => ({ word: labelOf(one, outcome), number: Number(one.value ?? 0) }));
+      return { outcomes, matchingTraces, only: covered.only };
     },
-    [all, more, !more && listedFailed > 0, range, view.tenant],
+    [all, more, needsCount, range, view.tenant],
   );
   const counted = running ? undefined : value;
+  const outcomes =
+    more || ofSpans ? (counted?.outcomes ?? []) : traces.map((trace) => ({ word: trace.outcome ?? 'ok', number: 1 }));
+  const total = (wanted?: string) =>
+    outcomes.filter(({ word }) => !wanted || word === wanted).reduce((sum, { number }) => sum + number, 0);
+  const allTraces = ofSpans ? (counted?.matchingTraces ?? 0) : total();
   const spans = more
-    ? (counted?.spans ?? 0)
+    ? total()
     : traces.flatMap(({ spanSets }) => spanSets ?? []).reduce((sum, { matched = 0 }) => sum + matched, 0);
-  const failed = more || ofSpans ? (counted?.failed ?? 0) : listedFailed;
-  const hasRoots =
-    traces.filter(hasFailed).every(({ request }) => !request?.name) &&
-    (!more || counted?.failedRoots === counted?.failed);
-  const failedLink = (): View => {
-    if (ofSpans || onlyFailed) {
-      return { ...view, q: narrowed(query, FAILED) };
-    }
-    // No query selects a request that failed without the status error, such as a click.
-    return counted && counted.failed < failed
-      ? { ...view, p: 'errors' }
-      : { ...view, q: narrowed(query, FAILED, hasRoots ? ROOT : TOP) };
-  };
-  const withErrors = more || ofSpans ? (counted?.withErrors ?? 0) : traces.filter(hasErrors).length;
+  const [failed, withErrors] = [total('failed'), total() - total('ok')];
+  const link = (condition: Condition) =>
+    linkTo({ ...view, q: narrowed(query, { ...condition, field: needsCount ? outcome : TRACE_FAILED.field }) });
   return (
-    <p role="status">
-      <b>{count(traces.length, 'trace')}</b>
-      {more &&
-        `, the ${view.order === 'longest' ? 'longest' : 'newest'}${counted && counted.traces >= traces.length ? ` of ${figure(counted.traces)}` : ''}`}
-      {ofSpans && spans > 0 && ` · ${figure(spans)} ${spans === 1 ? 'span matches' : 'spans match'}`}
-      {failed > 0 && (
-        <>
-          {' · '}
-          <a class="wrongs" href={linkTo(failedLink())}>
-            {`${figure(failed)} failed`}
-          </a>
-        </>
-      )}
-      {withErrors > failed && (
-        <>
-          {' · '}
-          <a
-            href={linkTo({ ...view, q: narrowed(query, FAILED) })}
-            title="Including those that handled them"
-          >{`${figure(withErrors)} ${withErrors === 1 ? 'has' : 'have'} errors`}</a>
-        </>
-      )}
-      {counted?.only && (more || (ofSpans && failed > 0)) && ` (counted in the last ${counted.only})`}
-    </p>
+    <>
+      <p role="status">
+        <b>{count(traces.length, 'trace')}</b>
+        {more &&
+          `, the ${view.order === 'longest' ? 'longest' : 'newest'}${allTraces >= traces.length ? ` of ${allTraces.toLocaleString('en')}` : ''}`}
+        {ofSpans && spans > 0 && ` · ${count(spans, 'span matches', 'spans match')}`}
+        {failed > 0 && !onlyFailed && (
+          <>
+            {' · '}
+            <a class="wrongs" href={link(FAILED)}>{`${failed.toLocaleString('en')} failed`}</a>
+          </>
+        )}
+        {!ofSpans && withErrors > failed && (
+          <>
+            {' · '}
+            <a
+              href={link(TRACE_HAS_ERRORS)}
+              title="The failed ones, and those that were refused or handled their errors"
+            >
+              {count(withErrors, 'has errors', 'have errors')}
+            </a>
+          </>
+        )}
+        {counted?.only && (more || failed > 0) && ` (counted in the last ${counted.only})`}
+      </p>
+      {failure !== undefined && <Problem failure={failure} part="Not counted" />}
+    </>
   );
 }

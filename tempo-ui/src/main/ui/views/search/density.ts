@@ -1,6 +1,6 @@
-import { labelOf, occupied, stepOf, type Series } from '../../api/metrics';
+import { labelOf, stepOf, type Series } from '../../api/metrics';
 import { seriesOf } from '../../api/traffic';
-import { alsoWith } from '../../query/spanFilters';
+import { alsoWith, fittedSeries } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
 
 /** Span counts by start time and duration. */
@@ -19,10 +19,10 @@ export interface Cell {
   failed: number;
 }
 
-/** Queries that select all spans, and those of them that count as failed. */
-interface Queries {
+/** A query that selects spans, and the field that says which of them have failed. */
+interface Counted {
   all: string;
-  failed: string;
+  outcome: string;
 }
 
 const FEWEST_ROWS = 6;
@@ -36,30 +36,29 @@ const HALVED_UP_TO = { rows: 14, spans: 100_000, seconds: 6 * 3600 };
  * @param measure `duration`, or `trace:duration`
  */
 export async function densityOf(
-  queries: Queries,
+  { all, outcome }: Counted,
   measure: string,
-  range: Range,
+  asked: Range,
   signal: AbortSignal,
   show?: (interim: Density) => void,
 ): Promise<Density | undefined> {
-  const step = stepOf(range);
-  const histogram = async (spans: string) =>
-    (await seriesOf(`${spans} | histogram_over_time(${measure}) with (exemplars=false, sample=true)`, range, signal))
-      .series ?? [];
-  const all = await histogram(queries.all);
-  const part = occupied(all, range);
-  if (!part) {
+  const histogram = (spans: string, part: Range) =>
+    seriesOf(`${spans} | histogram_over_time(${measure}) by (${outcome}) with (exemplars=false)`, part, signal);
+  const { range, series } = await fittedSeries(asked, (part) => histogram(all, part), 0);
+  const cellsIn = (found: Series[] = []) =>
+    cellsOf(
+      found,
+      found.filter((one) => labelOf(one, outcome) === 'failed'),
+      range,
+      stepOf(range),
+    );
+  const whole = cellsIn(series);
+  if (whole.cells.length === 0) {
     return undefined;
   }
-  if (step > 1 && 4 * (part.end - part.start) < range.end - range.start) {
-    return densityOf(queries, measure, part, signal, show);
-  }
-  const allFailed = queries.failed === queries.all;
-  show?.(cellsOf(all, allFailed ? all : [], range, step));
-  const whole = cellsOf(all, allFailed ? all : await histogram(queries.failed), range, step);
+  show?.(whole);
   const spans = whole.cells.reduce((sum, cell) => sum + cell.spans, 0);
   if (
-    spans === 0 ||
     spans > HALVED_UP_TO.spans ||
     whole.durations.length - 1 > HALVED_UP_TO.rows ||
     range.end - range.start > HALVED_UP_TO.seconds
@@ -70,9 +69,7 @@ export async function densityOf(
     .slice(1)
     .map((upTo) => `(${measure} > ${middleBelow(upTo)}ns && ${measure} <= ${Math.round(upTo)}ns)`)
     .join(' || ');
-  const upper = histogram(alsoWith(queries.all, upperHalves));
-  const both = await Promise.all([upper, allFailed ? upper : histogram(alsoWith(queries.failed, upperHalves))]);
-  return halved(whole, cellsOf(...both, range, step));
+  return halved(whole, cellsIn((await histogram(alsoWith(all, upperHalves), range)).series));
 }
 
 /** The middle, on a logarithmic axis, of the bucket that ends at a power of two. */
@@ -121,8 +118,7 @@ export function cellsOf(all: Series[], failed: Series[], range: Range, step: num
           const key = `${timestampMs} ${power}`;
           const cell = found.get(key) ?? { time: Number(timestampMs), power, spans: 0, failed: 0 };
           cell[counted] += Math.round(Number(value));
-          // Spans may arrive between the two queries.
-          cell.spans = Math.max(cell.spans, cell.failed);
+
           found.set(key, cell);
         }
       }

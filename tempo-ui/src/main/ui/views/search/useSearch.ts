@@ -7,13 +7,16 @@ import { rememberQuery } from '../../state/recent';
 import { useRetries } from '../../state/retry';
 import type { View } from '../../state/url';
 import { Work } from '../../state/work';
-import { nanosOf, startMillis } from './Results';
+import { isArriving, nanosOf, startMillis } from './Results';
 
 /** The fields that results show of each span. */
 const KNOWN = ['name', 'resource.service.name', 'status'];
 /** SDKs export every five seconds, so a trace that ended less than this long ago may still be incomplete. */
 const YOUNG_MILLIS = 30_000;
-const AGAIN_MILLIS = [3000, 4000, 8000, 15_000];
+const AGAIN_MILLIS = [3000, 5000, 22_000];
+/** With more traces than this still arriving, a full list begins {@link SETTLED_SECONDS} ago. */
+const MOST_ARRIVING = 5;
+const SETTLED_SECONDS = 10;
 /** The traces that *Show more* adds. */
 const PAGE = 100;
 
@@ -23,6 +26,8 @@ export interface SearchState {
   /** The query and range of the results. The old results stay until the next ones arrive. */
   query: string | undefined;
   range: Range;
+  /** The part of the range that is listed, if its newest traces are left out. */
+  settled?: Range;
   running: boolean;
   /** Whether the user stopped the search, so that the results may be incomplete. */
   cancelled?: boolean;
@@ -84,10 +89,15 @@ export function useSearch(
         let last: SearchAnswer = {};
         for await (const answer of search(request, own.signal)) {
           last = answer;
-          setState({ answer, query, range, running: true });
+          if (!isCrowded(answer, view)) {
+            setState({ answer, query, range, running: true });
+          }
         }
+        const earlier = last.nextPage && isCrowded(last, view) ? await settledPage(request, own.signal) : undefined;
+        last = earlier?.answer ?? last;
+        request.range = earlier?.range ?? range;
         own.end();
-        setState({ answer: last, query, range, running: false });
+        setState({ answer: last, query, range, settled: earlier?.range, running: false });
         if (view.q && last.traces?.length) {
           rememberQuery(view.q);
         }
@@ -109,14 +119,14 @@ export function useSearch(
       own.abort();
       work.current?.abort();
     };
-  }, [view.q, view.since, view.start, view.end, view.order, view.tenant, limit, run, retries]);
+  }, [view.q, view.since, view.start, view.end, view.order, view.arriving, view.tenant, limit, run, retries]);
   const showMore = async () => {
     work.current?.end();
     const own = begin();
-    const { answer: before, query, range } = state;
+    const { answer: before, query, range, settled } = state;
     const request = {
       query: withKnown(query ?? '', view.order === 'longest'),
-      range,
+      range: settled ?? range,
       limit: PAGE,
       page: before.nextPage,
     };
@@ -148,6 +158,28 @@ export function useSearch(
     }
   };
   return { state, showMore: () => void showMore() };
+}
+
+function isCrowded({ traces = [] }: SearchAnswer, { order, arriving }: View): boolean {
+  return order !== 'longest' && !arriving && traces.filter(isArriving).length > MOST_ARRIVING;
+}
+
+/** The first page without the traces that are still arriving; undefined if the traffic has only just begun. */
+async function settledPage(
+  request: SearchRequest,
+  signal: AbortSignal,
+): Promise<{ answer: SearchAnswer; range: Range } | undefined> {
+  const range = {
+    start: request.range.start,
+    end: Math.min(request.range.end, Math.floor(Date.now() / 1000) - SETTLED_SECONDS),
+  };
+  let answer: SearchAnswer = {};
+  for await (const soFar of range.end > range.start ? search({ ...request, range }, signal) : []) {
+    answer = soFar;
+  }
+  return answer.traces?.some((trace) => startMillis(trace) > 1000 * (range.end - SETTLED_SECONDS))
+    ? { answer, range }
+    : undefined;
 }
 
 /** A trace that changes between two requests can be on both pages. */

@@ -121,16 +121,9 @@ function Values({ details, children }: { details: Details; children: ComponentCh
         </p>
       )}
       <Conversation details={details} />
-      {events.length > 0 && (
-        <section>
-          <h3>{count(events.length, 'event')}</h3>
-          {events.map((event) => (
-            <Event event={event} />
-          ))}
-        </section>
-      )}
+
       {children}
-      <section>
+      <section class="own">
         <h3>Span</h3>
         {attributes.length + resource.length > MANY && (
           <input
@@ -143,6 +136,14 @@ function Values({ details, children }: { details: Details; children: ComponentCh
         )}
         <Fields attributes={attributes} scope="span" filter={filter} />
       </section>
+      {events.length > 0 && (
+        <section>
+          <h3>{count(events.length, 'event')}</h3>
+          {events.map((event) => (
+            <Event event={event} shownMessage={message} />
+          ))}
+        </section>
+      )}
       <section>
         <h3>Resource</h3>
         <Fields attributes={resource} scope="resource" filter={filter} />
@@ -151,9 +152,12 @@ function Values({ details, children }: { details: Details; children: ComponentCh
   );
 }
 
-function Event({ event }: { event: SpanEvent }) {
+function Event({ event, shownMessage }: { event: SpanEvent; shownMessage: string | undefined }) {
   const stack = event.attributes.find(({ key }) => key === 'exception.stacktrace');
-  const others = event.attributes.filter((attribute) => attribute !== stack);
+  const others = event.attributes.filter(
+    (attribute) =>
+      attribute !== stack && !(attribute.key === 'exception.message' && textOf(attribute.value) === shownMessage),
+  );
   return (
     <div class="event">
       <p>

@@ -47,13 +47,19 @@ export function Statistics({ open }: { open: OpenTrace }) {
             <th scope="col">{BY[by as keyof typeof BY] ?? by}</th>
             <th scope="col">Spans</th>
             <th scope="col">Errors</th>
-            <th scope="col">Total</th>
+            {found[0]?.self === undefined ? (
+              <th scope="col">Sum of durations</th>
+            ) : (
+              <th scope="col" title="The time in which any of these spans ran">
+                Active
+              </th>
+            )}
             <th scope="col">Self time</th>
             <th scope="col" title="What the trace waited for">
               Critical path
             </th>
             <th scope="col" class="share" aria-hidden="true">
-              {found[0]?.self === undefined ? 'Total' : 'Self time'}
+              {found[0]?.self === undefined ? 'Sum' : 'Self time'}
             </th>
           </tr>
         </thead>

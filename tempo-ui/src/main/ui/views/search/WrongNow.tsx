@@ -1,0 +1,80 @@
+import { changesOf, type Finding } from '../../api/changes';
+import { errorGroupsOf, type ErrorGroup } from '../../api/errors';
+import { visible } from '../../api/values';
+import { count, duration, time } from '../../parts/format';
+import { Problem } from '../../parts/Parts';
+import { sidesOf } from '../../query/sides';
+import { useAnswer } from '../../state/answer';
+import { latestOf, type Range } from '../../state/range';
+import { linkTo, type View } from '../../state/url';
+
+const MOST_LINES = 3;
+/** Of a longer range, only the end says something about the present. */
+const LONGEST_SECONDS = 3600;
+const WORSE: Partial<Record<Finding['kind'], string>> = {
+  slower: 'Slower',
+  errors: 'More errors',
+  more_calls: 'More calls',
+  fewer_calls: 'Fewer calls',
+};
+
+interface Line {
+  label: string;
+  since: string;
+  text: string;
+  page: View;
+}
+
+/** The first lines of *Errors* and *Changes* that still apply at the end of a range; nothing if there are none. */
+export function WrongNow({ range: { start, end }, tenant }: { range: Range; tenant: string | undefined }) {
+  const range = { start: Math.max(start, end - LONGEST_SECONDS), end };
+  const { value: lines = [], failure } = useAnswer<Line[]>(
+    async (signal, show) => {
+      const { groups } = await errorGroupsOf('', range, signal);
+      show(linesOf(groups, [], range));
+      return linesOf(groups, (await changesOf(sidesOf({}, range)!, signal)).findings, range);
+    },
+    [start, end, tenant],
+    { inBackground: true },
+  );
+  return lines.length === 0 && failure === undefined ? null : (
+    <aside class="wrong-now" aria-label="What is wrong now">
+      {lines.map(({ label, since, text, page }) => (
+        <a href={linkTo({ ...page, start: String(range.start), end: String(end) })} title={visible(text)}>
+          <b>{label}</b> <small>{since}</small>
+          <span>{visible(text)}</span>
+        </a>
+      ))}
+      {failure !== undefined && <Problem failure={failure} part="Not checked for errors and changes" />}
+    </aside>
+  );
+}
+
+/** New errors come first, then changes for the worse, then errors that were there all along. */
+function linesOf(groups: ErrorGroup[], findings: Finding[], range: Range): Line[] {
+  const now = latestOf(range);
+  const current = groups.filter((group) => group.failed > 0 && group.lastUnixMs >= 1000 * now.start);
+  const isNew = (group: ErrorGroup) => group.firstUnixMs > 1000 * (range.start + now.end - now.start);
+  const ofError = (group: ErrorGroup): Line => ({
+    label: isNew(group) ? 'New error' : 'Failing',
+    since: `${count(group.failed, 'request')} since ${time(group.firstUnixMs)}`,
+    text: `${group.service} ${group.operation}: ${group.message || group.exceptionType}`,
+    page: { p: 'errors' },
+  });
+  const newErrors = current.filter(isNew);
+  const changes = findings
+    .filter(
+      ({ kind, service }) =>
+        WORSE[kind] && !(kind === 'errors' && newErrors.some((group) => group.service === service)),
+    )
+    .map(({ kind, text }): Line => ({
+      label: WORSE[kind]!,
+      since: `in the last ${duration(1e9 * (now.end - now.start))}`,
+      text,
+      page: { p: 'changes' },
+    }));
+  return [...newErrors.map(ofError), ...changes, ...current.filter((group) => !isNew(group)).map(ofError)].slice(
+    0,
+    MOST_LINES,
+  );
+}
