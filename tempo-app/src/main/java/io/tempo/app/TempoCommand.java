@@ -26,7 +26,7 @@ import java.util.concurrent.Callable;
 /**
  * {@code tempo}: runs the target that {@code -target} names. Flags are written as Tempo's are,
  * {@code -name value}, {@code -name=value} or {@code --name=value}; those that set keys of the
- * configuration are listed by {@code -help}.
+ * configuration are listed by {@code tempo help flags}.
  */
 final class TempoCommand implements Callable<Integer> {
 
@@ -81,7 +81,7 @@ final class TempoCommand implements Callable<Integer> {
         }
         return switch (loaded.mode()) {
             case HELP -> {
-                spec.commandLine().getOut().println(Help.full().strip());
+                spec.commandLine().getOut().println(demo ? Help.DEMO : Help.overview());
                 yield 0;
             }
             case VERSION -> {

@@ -14,7 +14,7 @@ public final class TimeOptions {
     private CommandSpec spec;
 
     @Option(
-            names = "--start",
+            names = {"--start", "--since"},
             defaultValue = "now-1h",
             paramLabel = "TIME",
             converter = TimeExpression.Converter.class,

@@ -130,7 +130,7 @@ record CommandLine(
             String advice =
                     Spelling.nearest(name, known)
                             .map(near -> "did you mean -" + near + "?")
-                            .orElse("-help lists the flags and commands");
+                            .orElse("tempo help flags lists them");
             throw ConfigException.commandLine(flag, "unknown flag; " + advice);
         }
         return Schema.leafAt(path);

@@ -110,7 +110,7 @@ public final class ConfigLoader {
         return loadYaml("config", yaml).config();
     }
 
-    /** The flags, for {@code -help}. */
+    /** The flags, for {@code tempo help flags}. */
     public static String usage() {
         return FlagHelp.text();
     }

@@ -8,7 +8,7 @@ import io.tempo.core.config.schema.SchemaNode;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 
-/** The flags' part of {@code -help}: the common ones explained, then the others with their keys. */
+/** The text of {@code tempo help flags}: the common ones explained, then the others with their keys. */
 final class FlagHelp {
 
     private static final String COMMON =
@@ -30,7 +30,7 @@ final class FlagHelp {
               -health                         check whether a running server is ready, and exit
               -health.url=http://localhost:3200/ready
               -version                        print the version and exit
-              -help                           print this text and exit
+              -help                           list the commands and exit
             """;
 
     private FlagHelp() {}
