@@ -18,9 +18,13 @@ test('calls lead to the right, and nothing covers anything', () => {
     bends.get(calls[3]!)!.map((bend) => bend.column),
     [1, 2],
   );
-  const places = [...nodes.values(), ...[...bends.values()].flat()];
-  for (const place of places) {
-    equal(places.filter((other) => other.column === place.column && Math.abs(other.row - place.row) < 0.99).length, 1);
+  // A box takes a row, and an arrow that passes takes a quarter of one.
+  const places = [
+    ...[...nodes.values()].map((node) => ({ ...node, half: 0.495 })),
+    ...[...bends.values()].flat().map((bend) => ({ ...bend, half: 0.12 })),
+  ];
+  for (const { column, row, half } of places) {
+    equal(places.filter((other) => other.column === column && Math.abs(other.row - row) < half + other.half).length, 1);
   }
 });
 

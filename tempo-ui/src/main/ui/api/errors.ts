@@ -34,6 +34,9 @@ export interface ErrorGroup {
   refused: number;
   handled: number;
   undecided: number;
+  cancelled: number;
+  /** Against the time before. */
+  trend: 'new' | 'growing' | '';
   /** Requests in each step. */
   counts: number[];
   firstUnixMs: number;
@@ -50,10 +53,13 @@ export interface ErrorGroups {
   refusedRequests: number;
   handledRequests: number;
   undecidedRequests: number;
+  cancelledRequests: number;
+  /** Those that are in no group because the span in which their error began has not arrived. */
+  incompleteRequests: number;
   sample: Sample;
   omittedGroups: number;
   warnings: string[];
-  /** Those that fail requests first. */
+  /** New and growing ones first, then those that fail requests. */
   groups: ErrorGroup[];
 }
 

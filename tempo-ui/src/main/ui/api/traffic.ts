@@ -20,9 +20,6 @@ interface Probe {
 
 let last: Probe | undefined;
 
-export const askMetrics: typeof stored.askMetrics = (request, signal) =>
-  weighted(request.q, (q) => stored.askMetrics({ ...request, q }, signal), signal);
-
 export const seriesOf: typeof stored.seriesOf = (query, range, signal, step) =>
   weighted(query, (text) => stored.seriesOf(text, range, signal, step), signal);
 

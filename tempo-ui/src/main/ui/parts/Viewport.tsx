@@ -27,7 +27,7 @@ const LOWEST = 220;
 const NARROW = 700;
 const READABLE = 0.8;
 /** Pixels of the window that the header and the query take. */
-const ABOVE = 220;
+const ABOVE = 185;
 
 /** An SVG picture that fits the window at first. Buttons, keys and Ctrl with the wheel zoom it; dragging and the arrow keys move it. */
 export function Viewport({ label, width: wide, height: high, children }: Props) {

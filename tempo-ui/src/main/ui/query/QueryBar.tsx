@@ -17,6 +17,9 @@ import { RangeField } from './RangeField';
 import { isPlain } from './typed';
 import { withWordsFunction } from './words';
 
+/** A query with more characters gets the whole width, and the filters go below it. */
+const SHORT_QUERY = 45;
+
 interface Props {
   view: View;
   action: string;
@@ -77,7 +80,7 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain }: P
   return (
     <>
       <section class="ask" aria-label="Query">
-        <div class="line">
+        <div class={query.length > SHORT_QUERY ? 'line wide' : 'line'}>
           <div class="query">
             <QueryBox
               text={draft}

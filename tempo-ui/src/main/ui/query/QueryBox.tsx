@@ -15,7 +15,7 @@ interface Props {
 }
 
 const LABEL = 'Query in TraceQL';
-const HINT = 'Words, key=value, a trace id, or { status = error }';
+const HINT = 'Words, key=value, a trace id or TraceQL';
 
 /** The field for TraceQL: a plain text field until the editor has been loaded. */
 export function QueryBox(props: Props) {

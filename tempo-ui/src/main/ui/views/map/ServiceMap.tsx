@@ -1,31 +1,31 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 
+import { mapOf, type Edge, type Graph, type MapNode } from '../../api/map';
 import { useMeasurable } from '../../api/server';
 import { visible } from '../../api/values';
 import { hue } from '../../parts/colour';
-import { amount, failedText } from '../../parts/format';
-import { OnlyTheLast, Problem } from '../../parts/Parts';
-import { FAILED } from '../../query/conditions';
+import { amount, count, failedText } from '../../parts/format';
+import { OnlyTheLast, Problem, Warnings } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
+import { selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
-import { linkTo, useView, type View } from '../../state/url';
-import { callsOf, exploreLink, mainCalls, tracesLink, type Call, type Graph, type Place } from './calls';
+import { change, linkTo, useView, type View } from '../../state/url';
+import { draw } from './drawing';
+import { exploreLink, tracesLink } from './links';
 import { MapPicture } from './MapPicture';
 
-/** More arrows cannot be told apart, and take seconds to draw. */
-const CALLS_AT_FIRST = 300;
+/** The table begins with so many rows, and all that have failures. */
+const ROWS_AT_FIRST = 300;
 
-/** The calls between services with their number, errors and duration, as a picture and as a table. */
+/** The calls between services with their number, failures and duration, as a picture and as a table. */
 export function ServiceMap() {
   const view = useView();
   const [again, setAgain] = useState(0);
   const { range, only } = useMeasurable(view, again);
   const { value, failure, running, isInterim } = useAnswer<Graph | undefined>(
-    async (signal, show) => range && callsOf(view.q ?? '', range, signal, show),
+    async (signal, show) => range && mapOf(selecting(view.q ?? ''), range, signal, show),
     [view.q, range, view.tenant],
   );
-  const [all, setAll] = useState(false);
-  const shown = mainCalls(value?.calls ?? [], all ? Infinity : CALLS_AT_FIRST);
   useEffect(() => {
     document.title = 'Map – tempo';
   }, []);
@@ -33,27 +33,14 @@ export function ServiceMap() {
     <>
       <QueryBar view={view} action="Show" onAgain={() => setAgain((n) => n + 1)} />
       <OnlyTheLast length={only} />
-      {failure !== undefined && <Problem failure={failure} />}
-      {failure !== undefined && value && (
-        <p class="note">
-          The map is incomplete: it may lack databases, other servers and links, and count refusals as errors.
-        </p>
-      )}
-      {value && value.places.length > 0 && (
+      {failure !== undefined && <Problem failure={failure} part={value && 'The map lacks span links'} />}
+      <Warnings texts={value?.warnings} />
+      {value && value.nodes.length > 0 && (
         <div class={running && !isInterim ? 'older' : ''}>
-          {shown.size < value.calls.length && (
-            <div class="summary">
-              <p role="status">{`The ${shown.size} of ${value.calls.length.toLocaleString('en')} connections with the most calls or errors. Point at a service to see all of its own.`}</p>
-              <button type="button" onClick={() => setAll(true)}>
-                Show all
-              </button>
-            </div>
-          )}
-          <MapPicture places={value.places} calls={value.calls} shown={shown} view={view} />
-          <Calls places={value.places} calls={[...shown]} view={view} />
+          <Connections key={view.focus} graph={value} view={view} />
         </div>
       )}
-      {value?.places.length === 0 && !running && failure === undefined && (
+      {value?.nodes.length === 0 && !running && failure === undefined && (
         <div class="nothing">
           <h1>No calls in this time</h1>
           <p>The map shows services and databases of the traces that match.</p>
@@ -63,70 +50,123 @@ export function ServiceMap() {
   );
 }
 
-function Calls({ places, calls, view }: { places: Place[]; calls: Call[]; view: View }) {
-  const names = new Map(places.map((place) => [place.key, place]));
+/** The whole graph, or the neighbours of the node in the view's `focus`. */
+function Connections({ graph, view }: { graph: Graph; view: View }) {
+  const [all, setAll] = useState(false);
+  const nodes = new Map(graph.nodes.map((node) => [node.id, node]));
+  const focus = nodes.get(view.focus ?? '');
+  const edges = graph.edges.filter(({ from, to }) => !focus || from === focus.id || to === focus.id);
+  const ends = new Set(edges.flatMap(({ from, to }) => [from, to]));
+  const wanted = graph.nodes.filter((node) => !focus || node === focus || ends.has(node.id));
+  const drawing = useMemo(() => draw(wanted, edges, all), [graph, focus, all]);
+  const failing = edges.filter(({ failed }) => failed > 0);
+  const undrawn = failing.filter((edge) => !drawing.lines.has(edge)).length;
+  const isPart = drawing.lines.size < edges.length || drawing.boxes.size < wanted.length;
+  const rows = all ? edges : edges.slice(0, Math.max(ROWS_AT_FIRST, failing.length));
   return (
-    <table class="calls">
-      <caption>
-        Calls <small class="hint">in the traces that match</small>
-      </caption>
-      <thead>
-        <tr>
-          <th scope="col">From</th>
-          <th scope="col">To</th>
-          <th scope="col">Calls</th>
-          <th scope="col">Errors</th>
-          <th scope="col">p95</th>
-        </tr>
-      </thead>
-      <tbody>
-        {[...calls]
-          .sort((a, b) => b.count - a.count)
-          .map((call) => (
-            <tr key={`${call.from}\n${call.to}`}>
-              <td>
-                <Name place={names.get(call.from)!} calls={calls} view={view} />
-              </td>
-              <td>
-                <Name place={names.get(call.to)!} calls={calls} view={view} />
-              </td>
-              <td>
-                <a href={linkTo(tracesLink(call, view))} title="Show traces with these calls">
-                  {call.isLink ? 'linked' : call.count.toLocaleString('en')}
-                </a>
-              </td>
-              <td>
-                {call.failed > 0 ? (
-                  <a class="wrongs" href={linkTo(tracesLink(call, view, FAILED))} title="Show traces with these errors">
-                    {failedText(call.failed, call.count)}
-                  </a>
-                ) : (
-                  !call.isLink && '0'
-                )}
-                {call.refused > 0 && (
-                  <a
-                    class="hint"
-                    href={linkTo(tracesLink(call, view, FAILED))}
-                    title="Answered with HTTP 4xx"
-                  >{` · ${call.refused.toLocaleString('en')} refused`}</a>
-                )}
-              </td>
-              <td>{!call.isLink && amount(call.p95, 'seconds')}</td>
+    <>
+      <div class="summary">
+        <p role="status">
+          <b>{count(edges.length, 'connection')}</b>
+          {failing.length > 0 && (
+            <span class="wrongs">{` · ${failing.length.toLocaleString('en')} with failures`}</span>
+          )}
+          {isPart &&
+            ` · ${drawing.lines.size} are drawn, ${undrawn > 0 ? `and ${undrawn} with failures are only in the table` : 'the failing paths and the busiest'}`}
+        </p>
+        {isPart && (
+          <button type="button" class="quiet" onClick={() => setAll(true)}>
+            Show all
+          </button>
+        )}
+        {focus && <a class="quiet" href={exploreLink(focus, edges, view)}>{`Explore ${visible(focus.name)}`}</a>}
+        {focus && (
+          <a class="quiet" href={linkTo({ ...view, focus: undefined })}>
+            Whole map
+          </a>
+        )}
+        <select
+          aria-label="Show only the neighbours of"
+          value={focus?.id ?? ''}
+          onChange={(event) => change({ focus: event.currentTarget.value })}
+        >
+          <option value="">Neighbours of …</option>
+          {[...graph.nodes]
+            .sort((a, b) => a.name.localeCompare(b.name))
+            .map(({ id, name }) => (
+              <option value={id}>{visible(name)}</option>
+            ))}
+        </select>
+      </div>
+      <MapPicture nodes={nodes} drawing={drawing} view={view} />
+      <table class="calls">
+        <caption>
+          Calls{' '}
+          <small class="hint">{`in the traces that match${rows.length < edges.length ? `, ${rows.length} of ${count(edges.length, 'connection')}` : ''}`}</small>
+        </caption>
+        <thead>
+          <tr>
+            {['From', 'To', 'Calls', 'Failed', 'p95'].map((heading) => (
+              <th scope="col">{heading}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((edge) => (
+            <tr key={`${edge.from}\n${edge.to}`}>
+              <Name node={nodes.get(edge.from)!} edges={edges} view={view} />
+              <Name node={nodes.get(edge.to)!} edges={edges} view={view} />
+              <Figures edge={edge} view={view} />
             </tr>
           ))}
-      </tbody>
-    </table>
+        </tbody>
+      </table>
+    </>
   );
 }
 
-function Name({ place, calls, view }: { place: Place; calls: Call[]; view: View }) {
+function Name({ node, edges, view }: { node: MapNode; edges: Edge[]; view: View }) {
   return (
-    <a
-      class={place.kind === 'service' ? 'service' : ''}
-      style={hue(place.name)}
-      href={linkTo(exploreLink(place, calls, view))}
-    >
-      {visible(place.name) || 'unnamed'}
-    </a>
+    <td>
+      <a class={node.kind === 'service' ? 'service' : ''} style={hue(node.name)} href={exploreLink(node, edges, view)}>
+        {visible(node.name) || 'unnamed'}
+      </a>
+    </td>
+  );
+}
+
+function Figures({ edge, view }: { edge: Edge; view: View }) {
+  const { calls, failed, refused, unanswered, p95Ms, linked } = edge;
+  return (
+    <>
+      <td>
+        <a href={tracesLink(edge, view)} title="Show traces with these calls">
+          {linked ? 'linked' : calls.toLocaleString('en')}
+        </a>
+      </td>
+      <td>
+        {failed > 0 ? (
+          <a class="wrongs" href={tracesLink(edge, view, 'failed')} title="Show traces with these failures">
+            {failedText(failed, calls)}
+          </a>
+        ) : (
+          !linked && '0'
+        )}
+        {unanswered > 0 && (
+          <span
+            class="hint"
+            title="The service has no span for these: it may be down"
+          >{` · ${unanswered.toLocaleString('en')} unanswered`}</span>
+        )}
+        {refused > 0 && (
+          <a
+            class="hint"
+            href={tracesLink(edge, view, 'refused')}
+            title="Answered with HTTP 4xx, or a gRPC code of that meaning"
+          >{` · ${refused.toLocaleString('en')} refused`}</a>
+        )}
+      </td>
+      <td>{!linked && amount(p95Ms / 1000, 'seconds')}</td>
+    </>
   );
 }

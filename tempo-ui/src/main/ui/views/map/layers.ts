@@ -17,11 +17,13 @@ interface Point {
   key: string;
   column: number;
   row: number;
+  isBend?: boolean;
   left: Point[];
   right: Point[];
 }
 
 const SWEEPS = 6;
+const BEND_ROWS = 0.25;
 
 /**
  * Puts nodes into columns so that arrows lead to the right, and orders each column so that few of them cross. The same arrows give the same
@@ -43,7 +45,7 @@ export function layOut(names: string[], arrows: Arrow[]): Layout {
     const between: Point[] = [];
     let last = points.get(from)!;
     for (let at = last.column + 1; at < column.get(to)!; at++) {
-      const bend: Point = { key: `${from}\n${to}`, column: at, row: 0, left: [], right: [] };
+      const bend: Point = { key: `${from}\n${to}`, column: at, row: 0, isBend: true, left: [], right: [] };
       (columns[at] ??= []).push(bend);
       join(last, bend);
       between.push(bend);
@@ -125,17 +127,23 @@ function order(columns: Point[][]): void {
 
 /** Aligns nodes with their neighbours, as far as their order and spacing allow. Returns the number of rows. */
 function place(columns: Point[][]): number {
-  const most = Math.max(1, ...columns.map((points) => points.length));
-  columns.forEach((points) => points.forEach((point) => (point.row += (most - points.length) / 2)));
+  const heights = columns.map(
+    (points) =>
+      points.reduce((row, point, i) => (point.row = i === 0 ? 0 : row + spacing(points[i - 1]!, point)), 0) + 1,
+  );
+  const most = Math.max(1, ...heights);
+  columns.forEach((points, i) => points.forEach((point) => (point.row += (most - heights[i]!) / 2)));
   for (let sweep = 0; sweep < SWEEPS; sweep++) {
     for (const points of sweep % 2 === 0 ? columns : [...columns].reverse()) {
       points.forEach((point) => (point.row = middle([...point.left, ...point.right]) ?? point.row));
       for (let i = 1; i < points.length; i++) {
-        points[i]!.row = Math.max(points[i]!.row, points[i - 1]!.row + 1);
+        points[i]!.row = Math.max(points[i]!.row, points[i - 1]!.row + spacing(points[i - 1]!, points[i]!));
       }
-      // Nodes that were pushed down too far move back up by half.
-      const excess = Math.max(0, (points.at(-1)?.row ?? 0) - (most - 1));
-      points.forEach((point) => (point.row -= excess));
+      // Nodes that were pushed beyond the highest column move back up.
+      for (let i = points.length - 1; i >= 0; i--) {
+        const [point, next] = [points[i]!, points[i + 1]];
+        point.row = Math.min(point.row, next ? next.row - spacing(point, next) : most - 1);
+      }
     }
   }
   const all = columns.flat().sort((a, b) => a.row - b.row);
@@ -148,6 +156,11 @@ function place(columns: Point[][]): number {
     point.row -= empty;
   }
   return (all.at(-1)?.row ?? 0) + 1;
+}
+
+/** The least distance between neighbours in a column, in rows. */
+function spacing(a: Point, b: Point): number {
+  return ((a.isBend ? BEND_ROWS : 1) + (b.isBend ? BEND_ROWS : 1)) / 2;
 }
 
 function middle(points: Point[]): number | undefined {

@@ -11,6 +11,7 @@ import { linkTo, type View } from '../../state/url';
 const MOST_LINES = 3;
 /** Of a longer range, only the end says something about the present. */
 const LONGEST_SECONDS = 3600;
+const TRENDS = { new: 'New error', growing: 'Growing error', '': 'Failing' };
 const WORSE: Partial<Record<Finding['kind'], string>> = {
   slower: 'Slower',
   errors: 'More errors',
@@ -50,13 +51,13 @@ export function WrongNow({ range: { start, end }, tenant }: { range: Range; tena
   );
 }
 
-/** New errors come first, then changes for the worse, then errors that were there all along. */
+/** New and growing errors come first, then changes for the worse, then errors that were there all along. */
 function linesOf(groups: ErrorGroup[], findings: Finding[], range: Range): Line[] {
   const now = latestOf(range);
   const current = groups.filter((group) => group.failed > 0 && group.lastUnixMs >= 1000 * now.start);
-  const isNew = (group: ErrorGroup) => group.firstUnixMs > 1000 * (range.start + now.end - now.start);
+  const isNew = (group: ErrorGroup) => group.trend !== '';
   const ofError = (group: ErrorGroup): Line => ({
-    label: isNew(group) ? 'New error' : 'Failing',
+    label: TRENDS[group.trend],
     since: `${count(group.failed, 'request')} since ${time(group.firstUnixMs)}`,
     text: `${group.service} ${group.operation}: ${group.message || group.exceptionType}`,
     page: { p: 'errors' },

@@ -20,26 +20,30 @@ final class Help {
             Commands:
             """;
 
-    private static final String FLAGS = """
+    private static final String FLAGS =
+            """
 
             Common flags (tempo help flags lists all):
               -config.file=FILE               read this YAML file
               -target=all                     the component to run
               -server.http-listen-port=3200   the port of the web UI and the API
               -storage.trace.local.path=DIR   the folder for blocks
-              -version                        print the version and exit""";
+              -version                        print the version and exit\
+            """;
 
-static final String DEMO = """
+    static final String DEMO =
+            """
             Usage: tempo demo [flags]
             Runs the server with the traces of an example shop, which has a few incidents.
             Open http://localhost:3200 to see them. Ctrl+C stops it and deletes its data.
-            It takes the server's flags, which tempo help flags lists.""";
+            It takes the server's flags, which tempo help flags lists.\
+            """;
 
-private Help() {}
+    private Help() {}
 
     /** The commands and the most common flags, on one screen. */
-static String overview() {
-return commands() + FLAGS;
+    static String overview() {
+        return commands() + FLAGS;
     }
 
     /**
@@ -58,10 +62,10 @@ return commands() + FLAGS;
             }
             command.usage(tempo.getOut());
         } else if (asked && topic.equals("flags")) {
-tempo.getOut().println(ConfigLoader.usage().strip());
-} else if (asked && topic.equals(Demo.COMMAND)) {
-tempo.getOut().println(DEMO);
-} else if (asked && (topic.startsWith("-") || summaries().containsKey(topic))) {
+            tempo.getOut().println(ConfigLoader.usage().strip());
+        } else if (asked && topic.equals(Demo.COMMAND)) {
+            tempo.getOut().println(DEMO);
+        } else if (asked && (topic.startsWith("-") || summaries().containsKey(topic))) {
             tempo.getOut().println(overview());
         } else {
             tempo.getErr().println(unknown(topic));

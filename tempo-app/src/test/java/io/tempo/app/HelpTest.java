@@ -14,22 +14,24 @@ final class HelpTest {
     void explainsTheCommands(String argument) {
         Outcome help = Outcome.of(argument);
         assertThat(help.code()).isZero();
-assertThat(help.out()).contains("tempo help flags");
-assertThat(help.out().lines()).hasSizeLessThan(24);
+        assertThat(help.out()).contains("tempo help flags");
+        assertThat(help.out().lines()).hasSizeLessThan(24);
         for (String command : Main.commandLine().getSubcommands().keySet()) {
             assertThat(help.out()).containsPattern("\n  " + command + " +[A-Z]");
         }
     }
 
-@Test
-void listsAllFlagsOnRequest() {
-assertThat(Outcome.of("help", "flags").out()).contains("-config.expand-env", "Other flags");
-}
+    @Test
+    void listsAllFlagsOnRequest() {
+        assertThat(Outcome.of("help", "flags").out()).contains("-config.expand-env", "Other flags");
+    }
 
-@Test
-void explainsTheDemo() {
-assertThat(Outcome.of("demo", "--help").out()).startsWith("Usage: tempo demo").isEqualTo(Outcome.of("help", "demo").out());
-}
+    @Test
+    void explainsTheDemo() {
+        assertThat(Outcome.of("demo", "--help").out())
+                .startsWith("Usage: tempo demo")
+                .isEqualTo(Outcome.of("help", "demo").out());
+    }
 
     @Test
     void explainsOneCommand() {

@@ -54,8 +54,8 @@ final class CauseText {
         String operation = (service + " " + name).strip();
         return Stream.of(
                                 message.contains(peer) ? operation : operation + " to " + peer,
-// Without its package, so that the message fits on the line.
-type.replaceFirst("^[\\w.]+\\.(?=[A-Z])", ""),
+                                // Without its package, so that the message fits on the line.
+                                type.replaceFirst("^[\\w.]+\\.(?=[A-Z])", ""),
                                 message)
                         .filter(part -> !part.isEmpty())
                         .collect(Collectors.joining(": "))

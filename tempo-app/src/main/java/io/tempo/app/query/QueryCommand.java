@@ -15,6 +15,7 @@ import picocli.CommandLine.Spec;
             TraceCommand.class,
             ErrorsCommand.class,
             ChangesCommand.class,
+            MapCommand.class,
             TagsCommand.class,
             ValuesCommand.class,
             MetricsCommand.class

@@ -48,7 +48,12 @@ public final class Settings {
                 .put(
                         "metricsSeconds",
                         first(own.maxMetricsDuration(), common.metrics().maxDuration()));
-config.distributor().receivers().otlpHttp().map(http -> http.server().endpoint().replaceFirst(".*:", "")).filter(port -> port.matches("[1-9]\\d{0,4}")).ifPresent(port -> json.put("otlpHttpPort", Integer.parseInt(port)));
+        config.distributor()
+                .receivers()
+                .otlpHttp()
+                .map(http -> http.server().endpoint().replaceFirst(".*:", ""))
+                .filter(port -> port.matches("[1-9]\\d{0,4}"))
+                .ifPresent(port -> json.put("otlpHttpPort", Integer.parseInt(port)));
         if (config.target() == Target.ALL) {
             addDisk(json, "Recent spans", config.liveStore().wal().path());
         }

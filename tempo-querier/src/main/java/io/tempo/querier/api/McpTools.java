@@ -28,6 +28,7 @@ final class McpTools {
     private final TraceDiffApi differences;
     private final TagApi tags;
     private final DiagnosisApi diagnosis;
+    private final MapApi map;
     private final Clock clock;
 
     McpTools(
@@ -37,6 +38,7 @@ final class McpTools {
             TraceDiffApi differences,
             TagApi tags,
             DiagnosisApi diagnosis,
+            MapApi map,
             Clock clock) {
         this.search = search;
         this.metrics = metrics;
@@ -44,6 +46,7 @@ final class McpTools {
         this.differences = differences;
         this.tags = tags;
         this.diagnosis = diagnosis;
+        this.map = map;
         this.clock = clock;
     }
 
@@ -92,6 +95,7 @@ final class McpTools {
                                         FEWER_SERIES)));
         tools.add(new McpTrace(traces).tool());
         tools.addAll(new McpDiagnosis(diagnosis, clock).tools());
+        tools.add(map.tool());
         tools.add(
                 new Tool<>(
                         "trace-diff",

@@ -229,7 +229,7 @@ final class MetricsApi {
         return response.build();
     }
 
-    private static Optional<String> warning(MetricsAnswer answer) {
+    static Optional<String> warning(MetricsAnswer answer) {
         List<String> all = new ArrayList<>(answer.warnings());
         if (answer.truncated()) {
             all.addFirst(truncated(answer));

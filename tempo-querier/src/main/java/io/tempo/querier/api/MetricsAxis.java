@@ -41,13 +41,16 @@ record MetricsAxis(long nowNanos, long cutoffNanos) {
                 : TimeAxis.range(startNanos, end, stepNanos).until(latestNanos());
     }
 
-/** The axis of a range query that is not moved to whole steps. */
-TimeAxis exact(long startNanos, long endNanos, long stepNanos) throws ApiException {
-// Indexes know only whole seconds, so an end that is moved to the present is rounded.
-long latest = end(startNanos, endNanos);
-long end = cutoffNanos == 0 ? Math.min(endNanos, Math.ceilDiv(latest, SECOND) * SECOND) : instant(startNanos, endNanos).endNanos();
-return new TimeAxis(startNanos, end, stepNanos);
-}
+    /** The axis of a range query that is not moved to whole steps. */
+    TimeAxis exact(long startNanos, long endNanos, long stepNanos) throws ApiException {
+        // Indexes know only whole seconds, so an end that is moved to the present is rounded.
+        long latest = end(startNanos, endNanos);
+        long end =
+                cutoffNanos == 0
+                        ? Math.min(endNanos, Math.ceilDiv(latest, SECOND) * SECOND)
+                        : instant(startNanos, endNanos).endNanos();
+        return new TimeAxis(startNanos, end, stepNanos);
+    }
 
     /** Clients compute the step from times in whole seconds, and may send more exact ones. */
     private static boolean isOneStep(long rangeNanos, long stepNanos) {

@@ -62,6 +62,7 @@ public final class QueryApi implements AutoCloseable {
     private final TraceDiffApi differences;
     private final CauseApi causes;
     private final DiagnosisApi diagnosis;
+    private final MapApi map;
     private final Optional<McpApi> mcp;
     private final StreamingApi streaming;
 
@@ -87,6 +88,7 @@ public final class QueryApi implements AutoCloseable {
         this.differences = new TraceDiffApi(traces);
         this.causes = new CauseApi(traces, frontend.answerBudget(), frontend.maxWholeTraceBytes());
         this.diagnosis = new DiagnosisApi(api);
+        this.map = new MapApi(api);
         this.mcp =
                 config.mcpServer().enabled()
                         ? Optional.of(
@@ -98,6 +100,7 @@ public final class QueryApi implements AutoCloseable {
                                                 differences,
                                                 tags,
                                                 diagnosis,
+                                                map,
                                                 clock)))
                         : Optional.empty();
         this.streaming =
@@ -136,6 +139,7 @@ public final class QueryApi implements AutoCloseable {
         add(server, api + "/errors/{group}", diagnosis::impact);
         add(server, api + "/changes", diagnosis::changes);
         add(server, api + "/sampling", diagnosis::sampling);
+        add(server, api + "/map", map::map);
         add(server, api + "/query/explain", explain::explain);
         add(server, api + "/query/interpret", text::interpret);
         add(server, api + "/query/suggest", text::suggest);

@@ -53,7 +53,7 @@ public record Selection(String query, long startSeconds, long endSeconds) {
      * @param stages "", or each after a {@code |}
      * @throws TraceQlException if the query cannot be an operand
      */
-    Selection spans(String filter, String stages) {
+    public Selection spans(String filter, String stages) {
         if (query.equals(ALL)) {
             return new Selection(filter + stages, startSeconds, endSeconds);
         }
@@ -93,7 +93,7 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /** All traces in the same time. */
-    Selection everything() {
+    public Selection everything() {
         return new Selection(ALL, startSeconds, endSeconds);
     }
 
@@ -108,7 +108,7 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /** Whether a metrics function can follow {@link #spans}. */
-    boolean canBeCounted() {
+    public boolean canBeCounted() {
         return parses("((" + query + ") && { }) | { } | count_over_time()");
     }
 

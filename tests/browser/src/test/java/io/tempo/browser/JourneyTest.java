@@ -46,7 +46,7 @@ class JourneyTest {
         String cause = "HttpTimeoutException the bank did not answer within 300 ms";
         browser.see(".found .cause", cause);
         browser.click(".summary a", "failed");
-        browser.see("#query", "{ status = error && nestedSetParent < 0 }");
+        browser.see("#query", "{ trace:outcome = \"failed\" }");
 
         browser.see(".found .badge", "failed · 502");
         browser.click(".found b", "POST /checkout");

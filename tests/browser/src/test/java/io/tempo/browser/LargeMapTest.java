@@ -11,21 +11,9 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The map of many services, and of so much data that rollups count parts of traces. */
+/** The map of many services, and of calls that no span answers. */
 @ExtendWith(ShopInBrowser.class)
 class LargeMapTest {
-
-    /** The server says this only of more blocks than a test can write. */
-    private static final String MARK_AS_PARTIAL =
-            """
-            const plain = window.fetch;
-            window.fetch = async (...request) => {
-              const response = await plain(...request);
-              return response.url.includes('childCount')
-                ? Response.json({ ...(await response.json()), message: 'part by part' })
-                : response;
-            };
-            """;
 
     private final long start = (System.currentTimeMillis() - 120_000) * 1_000_000;
     private final Shop shop = new Shop(1);
@@ -58,11 +46,16 @@ class LargeMapTest {
         tempo.send(shop.request());
 
         browser.open(tempo.address("/ui/?p=map"));
-        browser.see(".summary", "300 of 322 connections");
-        assertThat(callees(browser)).hasSize(300).contains("broken").doesNotContain("archive");
+        browser.see(".calls caption", "300 of 322 connections");
+        browser.see(".place.bad", "broken");
+        assertThat(callees(browser)).hasSize(300).startsWith("broken").doesNotContain("archive");
         browser.click(".summary button", "Show all");
         browser.see(".calls", "archive");
         assertThat(browser.count(".viewport .call")).isEqualTo(322);
+
+        browser.click(".place", "callee7");
+        browser.see(".summary", "20 connections");
+        assertThat(callees(browser)).containsOnly("callee7");
     }
 
     @Test
@@ -78,16 +71,9 @@ class LargeMapTest {
         root.finish();
         tempo.send(shop.request());
 
-        browser.open(tempo.address("/ui/?p=live"));
-        browser.run(MARK_AS_PARTIAL);
-        browser.click("nav a", "Map");
-        browser.see(".calls", "bank.example");
-        browser.see(".note", "unanswered calls to 1 host");
-        assertThat(callees(browser))
-                .containsExactlyInAnyOrder("cart", "stock", "stock.local", "bank.example");
-
-        browser.reload();
-        browser.see(".calls", "cart.local");
+        browser.open(tempo.address("/ui/?p=map"));
+        browser.see(".calls tbody tr:first-child", "1 unanswered");
+        assertThat(callees(browser)).containsExactly("stock", "cart", "bank.example");
     }
 
     private static List<String> callees(Browser browser) {

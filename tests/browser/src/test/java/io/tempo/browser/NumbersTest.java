@@ -94,9 +94,7 @@ class NumbersTest {
         browser.type(".durations .plot", Keys.chord(Keys.CONTROL, "a"));
         browser.see(".selected", text("%,d traces, %,d failed", all, failed));
         browser.click(".summary a", "have errors");
-        browser.see(
-                ".summary",
-                text("of %,d · %,d spans match", withErrors, sent.where(Sent::failed).size()));
+        browser.see(".summary", text("of %,d · %,d failed", withErrors, failed));
     }
 
     @Test

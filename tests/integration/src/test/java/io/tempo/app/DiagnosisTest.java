@@ -67,6 +67,16 @@ class DiagnosisTest {
     }
 
     @Test
+    void theMapIsTheSameForTheCommandLineAndMcp() throws Exception {
+        JsonNode edges = client.json("/api/map?" + minutes(25, 17)).path("edges");
+        assertThat(tool("get-service-map").path("edges")).isEqualTo(edges);
+        assertThat(command("map"))
+                .containsPattern(
+                        "storefront +orders +%s +%s "
+                                .formatted(edges.at("/0/calls"), edges.at("/0/failed")));
+    }
+
+    @Test
     void changesAreFoundWithOneQueryAtATime(@TempDir Path data) throws Exception {
         try (TestTempo limited =
                         TestTempo.start(data, "query_frontend: {max_outstanding_per_tenant: 1}");

@@ -14,6 +14,16 @@ import java.util.regex.Pattern;
  */
 public final class Conventions {
 
+    public static final List<String> DATABASE_SYSTEM =
+            List.of("db.system.name", "db.system", "jdbc.datasource.driver");
+    public static final List<String> DATABASE_NAME =
+            List.of("db.namespace", "db.name", "jdbc.datasource.name");
+
+    /** Current conventions have the service only before the slash in the method. */
+    public static final List<String> RPC_SERVICE = List.of("rpc.service", "rpc.method");
+
+    public static final List<String> MESSAGING_SYSTEM = List.of("messaging.system");
+
     public static final List<String> HTTP_STATUS =
             List.of("http.response.status_code", "http.status_code");
 

@@ -68,6 +68,8 @@ final class TagValueReader {
                     DURATION,
                     TRACE_DURATION,
                     TRACE_OUTCOME,
+                    CALL_TARGET,
+                    CALL_OUTCOME,
                     SPAN_ID,
                     SPAN_PARENT_ID,
                     SPAN_CHILD_COUNT,

@@ -14,6 +14,10 @@ public enum Intrinsic {
     SPAN_CHILD_COUNT("span:childCount", StaticType.INT, Level.SPAN),
     /** Not in Tempo. A word of {@link io.tempo.core.model.SpanOutcome}. */
     SPAN_OUTCOME("span:outcome", StaticType.STRING, Level.SPAN),
+    /** Not in Tempo. What the call that a span stands for goes to; "" for other spans. */
+    CALL_TARGET("span:callTarget", StaticType.STRING, Level.SPAN),
+    /** Not in Tempo. As {@link #SPAN_OUTCOME}, for both ends of that call. */
+    CALL_OUTCOME("span:callOutcome", StaticType.STRING, Level.SPAN),
     NESTED_SET_LEFT("nestedSetLeft", StaticType.INT, Level.SPAN),
     NESTED_SET_RIGHT("nestedSetRight", StaticType.INT, Level.SPAN),
     NESTED_SET_PARENT("nestedSetParent", StaticType.INT, Level.SPAN),

@@ -44,6 +44,8 @@ final class Lexer {
                     "duration",
                     "childCount",
                     "outcome",
+                    "callTarget",
+                    "callOutcome",
                     "name",
                     "status",
                     "statusMessage",

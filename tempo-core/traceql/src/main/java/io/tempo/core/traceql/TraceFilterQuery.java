@@ -76,6 +76,8 @@ public final class TraceFilterQuery {
         return switch (intrinsic) {
             case TRACE_DURATION,
                     TRACE_OUTCOME,
+                    CALL_TARGET,
+                    CALL_OUTCOME,
                     ROOT_NAME,
                     ROOT_SERVICE_NAME,
                     TRACE_ID,

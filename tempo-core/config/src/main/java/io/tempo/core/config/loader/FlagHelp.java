@@ -8,7 +8,9 @@ import io.tempo.core.config.schema.SchemaNode;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 
-/** The text of {@code tempo help flags}: the common ones explained, then the others with their keys. */
+/**
+ * The text of {@code tempo help flags}: the common ones explained, then the others with their keys.
+ */
 final class FlagHelp {
 
     private static final String COMMON =

@@ -23,6 +23,7 @@ record Dimension(Type type, FieldExpression expression, String text) {
     static final Dimension STATUS = of(Type.CODE, "status");
     static final Dimension OUTCOME = of(Type.TEXT, "span:outcome");
     static final Dimension TRACE_OUTCOME = of(Type.TEXT, "trace:outcome");
+    static final Dimension CALL_TARGET = of(Type.TEXT, "span:callTarget");
     static final Dimension ROOT = of(Type.CONDITION, "nestedSetParent < 0");
 
     /** What the value of a dimension is. */

@@ -52,7 +52,7 @@ final class RollupBuilder implements IndexPart.Builder {
         Counts.Coarsener coarsener = new Counts.Coarsener();
         int maxGroups = Math.clamp(affordable, LEAST_GROUPS, MAX_GROUPS);
         long tierBytes = Math.min(MAX_TIER_BYTES, memoryBytes / MEMORY_SHARES);
-        for (View view : View.values()) {
+        for (View view : List.of(View.TRACES, View.CALLS, View.OPERATIONS)) {
             views.put(view, new ViewBuilder(view, maxGroups, tierBytes, coarsener));
         }
     }

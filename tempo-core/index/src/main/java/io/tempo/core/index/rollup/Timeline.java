@@ -60,15 +60,20 @@ final class Timeline {
 
     /** Whether no edge of an axis separates the spans of a cell of this length. */
     boolean fits(TimeAxis axis, long cellNanos) {
-        
+
         for (int h = 0; h < first.length; h++) {
             long from = Math.max(first[h], axis.startNanos());
             long to = Math.min(last[h] - 1, axis.endNanos());
             if (from > to) {
                 continue;
             }
-            for (int i = axis.interval(from); i < axis.intervals() && axis.edgeNanos(i) <= to; i++) {
-if (axis.edgeNanos(i) % cellNanos != 0) { return false; } }
+            for (int i = axis.interval(from);
+                    i < axis.intervals() && axis.edgeNanos(i) <= to;
+                    i++) {
+                if (axis.edgeNanos(i) % cellNanos != 0) {
+                    return false;
+                }
+            }
         }
         return true;
     }

@@ -7,6 +7,7 @@ import static io.tempo.core.index.rollup.Dimension.ROOT;
 import static io.tempo.core.index.rollup.Dimension.SERVICE;
 import static io.tempo.core.index.rollup.Dimension.STATUS;
 
+import io.tempo.core.calls.Calls;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.SpanKind;
@@ -33,17 +34,21 @@ enum View {
             "nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = \"\""
                     + " && trace:rootService = \"\")"),
 
-    /** Calls between services, for the service map. */
+    /** All calls, for the service map. Up to version 0.5 it had only those between services. */
     CALLS(
             Intrinsic.DURATION,
             List.of(
                     SERVICE,
                     STATUS,
                     Dimension.of(Dimension.Type.TEXT, "parent.resource.service.name"),
-                    OUTCOME),
-            "parent.resource.service.name != resource.service.name"),
+                    Dimension.of(Dimension.Type.TEXT, "span:callOutcome"),
+                    Dimension.CALL_TARGET),
+            Calls.CONDITION),
 
-    /** Calls to databases and other servers that send no spans, for the service map. */
+    /**
+     * Calls to databases and other servers that send no spans. Only version 0.5 and earlier wrote
+     * it.
+     */
     EXTERNAL_CALLS(
             Intrinsic.DURATION,
             List.of(

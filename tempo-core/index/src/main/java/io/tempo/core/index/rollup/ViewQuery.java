@@ -81,8 +81,12 @@ record ViewQuery(
 
         Translation(View view) {
             this.view = view;
-            // Exemplars have the names of their spans.
-            this.dimensionCount = view.dimensions.indexOf(Dimension.NAME) + 1;
+            // Exemplars have the names of their spans, and a view of calls without targets lacks
+            // calls.
+            this.dimensionCount =
+                    view.dimensions.indexOf(
+                                    view == View.CALLS ? Dimension.CALL_TARGET : Dimension.NAME)
+                            + 1;
             this.required = view.conditions.stream().map(FieldExpression::text).toList();
             this.unmet = new ArrayList<>(required);
         }
@@ -198,7 +202,8 @@ record ViewQuery(
             if (dimension.isEmpty()) {
                 return uncovered(field);
             }
-            return field instanceof Attribute || dimension.get().equals(Dimension.TRACE_OUTCOME)
+            return dimension.get().type() != Dimension.Type.CODE
+                            && dimension.get().texts().isEmpty()
                     ? column(dimension.get(), field.at())
                     : field;
         }

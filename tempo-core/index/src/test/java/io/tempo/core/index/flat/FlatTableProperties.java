@@ -163,7 +163,12 @@ final class FlatTableProperties {
                             ? "(%s) / (%s)".formatted(query(random), query(random))
                             : query(random);
             long step = random.nextInt(100, 900) * SECOND;
-TimeAxis axis = switch (random.nextInt(4)) { case 0 -> TimeAxis.instant(start, end); case 1 -> new TimeAxis(start, end, step); default -> TimeAxis.range(start, end, step); };
+            TimeAxis axis =
+                    switch (random.nextInt(4)) {
+                        case 0 -> TimeAxis.instant(start, end);
+                        case 1 -> new TimeAxis(start, end, step);
+                        default -> TimeAxis.range(start, end, step);
+                    };
             answered += compare(query, axis) ? 1 : 0;
             compareValues(
                     condition(random, 1),

@@ -146,7 +146,11 @@ class RollupProperties {
         start -= start % grain + (random.nextInt(8) == 0 ? 240 * HOUR : 0);
         long end = Math.max(start, MIDNIGHT) + HOUR + random.nextLong(12 * HOUR) / grain * grain;
         long step = pick(random, 3600, 7200, 1350, 1800, 300, 9450, 977) * SECOND;
-        return switch (random.nextInt(4)) { case 0 -> TimeAxis.instant(start, end); case 1 -> new TimeAxis(start, end, step); default -> TimeAxis.range(start, end, step); };
+        return switch (random.nextInt(4)) {
+            case 0 -> TimeAxis.instant(start, end);
+            case 1 -> new TimeAxis(start, end, step);
+            default -> TimeAxis.range(start, end, step);
+        };
     }
 
     private static String query(Random random) {
@@ -165,36 +169,23 @@ class RollupProperties {
                                             SERVICE,
                                             "status",
                                             "trace:outcome");
-                    case 1 ->
-                            "{ %s != %s%s }"
+                    case 1, 2 ->
+                            "{ span:callTarget != \"\"%s }"
                                             .formatted(
-                                                    CALLER,
-                                                    SERVICE,
-                                                    pick(random, "", " && " + CALLER + " = \"b\""))
+                                                    pick(
+                                                            random,
+                                                            "",
+                                                            " && " + CALLER + " = \"b\"",
+                                                            " && span:callOutcome = \"failed\"",
+                                                            " && span:callTarget =~"
+                                                                + " \"database:.*\""))
                                     + function(
                                             random,
                                             "duration",
                                             CALLER,
                                             SERVICE,
-                                            "status",
-                                            "span:outcome");
-                    case 2 ->
-                            "{ kind = client && span:childCount = 0 && %s }"
-                                            .formatted(
-                                                    pick(
-                                                            random,
-                                                            "(span.db.system != nil ||"
-                                                                + " span.db.system.name != nil)",
-                                                            "span.db.system = nil &&"
-                                                                    + " span.server.address != nil",
-                                                            "span.server.port = 443",
-                                                            "span.db.system != \"\""))
-                                    + function(
-                                            random,
-                                            "duration",
-                                            "span.db.system",
-                                            "span.server.address",
-                                            "span.server.port");
+                                            "span:callTarget",
+                                            "span:callOutcome");
                     case 3 -> "(%s) / (%s)".formatted(operations(random), operations(random));
                     default -> operations(random);
                 };

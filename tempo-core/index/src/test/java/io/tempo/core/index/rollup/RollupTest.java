@@ -84,10 +84,10 @@ class RollupTest {
                         "({ status = error } && " + one + ") | " + one + " | count_over_time()",
                         REQUESTS + " | count_over_time() by (name, status)",
                         REQUESTS + " | quantile_over_time(duration, .5, .95, .99)",
-                        "{ parent.resource.service.name != resource.service.name }"
+                        "{ span:callTarget != \"\" }"
                                 + " | count_over_time() by (parent.resource.service.name, status)",
-                        "{ kind = client && span:childCount = 0 && span.db.system != nil }"
-                                + " | quantile_over_time(duration, .95) by (span.db.system)")) {
+                        "{ span:callTarget != \"\" } | quantile_over_time(duration, .95) by"
+                            + " (span:callTarget, span:callOutcome)")) {
             assertThat(blocks.compare(file, query, axis)).as(query).isOne();
         }
     }

@@ -17,8 +17,12 @@ sealed interface Column {
     /** Text. */
     record Text(StringField field, Level level) implements Column {}
 
-    /** Text that no table keeps; see {@link TableContext#traceOutcomes}. */
-    record TraceOutcome() implements Column {}
+    /** Text that no table keeps; see {@link TableContext#computed}. */
+    enum Computed implements Column {
+        TRACE_OUTCOME,
+        CALL_TARGET,
+        CALL_OUTCOME
+    }
 
     /** Ids, text in the language and numbers or bytes in the table. */
     enum Id implements Column {
@@ -66,7 +70,9 @@ sealed interface Column {
             case STATUS_MESSAGE -> new Text(StringField.SPAN_STATUS_MESSAGE, Level.SPAN);
             case KIND -> new Numbers(NumberField.SPAN_KIND, Type.KIND, Level.SPAN);
             case SPAN_OUTCOME -> new Text(StringField.SPAN_OUTCOME, Level.SPAN);
-            case TRACE_OUTCOME -> new TraceOutcome();
+            case TRACE_OUTCOME -> Computed.TRACE_OUTCOME;
+            case CALL_TARGET -> Computed.CALL_TARGET;
+            case CALL_OUTCOME -> Computed.CALL_OUTCOME;
             case SPAN_ID -> Id.SPAN_ID;
             case SPAN_PARENT_ID -> Id.SPAN_PARENT_ID;
             case SPAN_CHILD_COUNT ->
@@ -98,7 +104,7 @@ sealed interface Column {
         return switch (this) {
             case Numbers numbers -> numbers.level;
             case Text text -> text.level;
-            case TraceOutcome _ -> Level.TRACE;
+            case Computed text -> text == Computed.TRACE_OUTCOME ? Level.TRACE : Level.SPAN;
             case Id id ->
                     switch (id) {
                         case TRACE_ID -> Level.TRACE;

@@ -207,7 +207,7 @@ final class FieldPredicate extends Predicate {
                 yield number == null
                         || table.bounds(numbers.field()).map(number::mayPass).orElse(true);
             }
-            case Column.TraceOutcome _ -> true;
+            case Column.Computed _ -> true;
             case Column.Id id -> true;
             case Column.Nothing nothing -> equalText() == null;
         };
@@ -249,7 +249,7 @@ final class FieldPredicate extends Predicate {
                 switch (column) {
                     case Column.Numbers numbers -> 2;
                     case Column.Text text -> 4;
-                    case Column.TraceOutcome _ -> 40;
+                    case Column.Computed _ -> 40;
                     case Column.Id id -> 6;
                     case Column.Key key -> 8;
                     case Column.UnscopedKey unscoped -> 16;

@@ -50,7 +50,7 @@ abstract class FieldSource {
                 yield (owner, out) -> out.setNumber(type, values[owner]);
             }
             case Column.Text text -> textReader(table.strings(text.field()));
-            case Column.TraceOutcome _ -> textReader(context.traceOutcomes());
+            case Column.Computed text -> textReader(context.computed(text));
             case Column.Id id -> idReader(table, id);
             case Column.Key key -> {
                 AttributeColumn values = table.attribute(key.scope(), key.key());

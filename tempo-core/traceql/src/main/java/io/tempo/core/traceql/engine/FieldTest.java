@@ -59,7 +59,7 @@ sealed interface FieldTest {
             case Column.Key key -> onAttribute(context, table.attribute(key.scope(), key.key()));
             case Column.Numbers numbers -> onNumbers(table, numbers);
             case Column.Text text -> onText(table.strings(text.field()));
-            case Column.TraceOutcome _ -> onText(context.traceOutcomes());
+            case Column.Computed text -> onText(context.computed(text));
             case Column.Id id -> onId(context, id);
         };
     }

@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.engine;
 
+import io.tempo.core.calls.Calls;
 import io.tempo.core.cause.TraceOutcomes;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -82,7 +83,11 @@ public final class PlanColumns {
         switch (Column.of(field)) {
             case Column.Numbers numbers -> columns.add(numbers.field());
             case Column.Text text -> columns.add(text.field());
-            case Column.TraceOutcome _ -> columns.addAll(TraceOutcomes.COLUMNS);
+            case Column.Computed.CALL_TARGET, Column.Computed.CALL_OUTCOME -> {
+                columns.addAll(TREE);
+                columns.addAll(Calls.COLUMNS);
+            }
+            case Column.Computed.TRACE_OUTCOME -> columns.addAll(TraceOutcomes.COLUMNS);
             case Column.Id.TRACE_ID -> columns.add(TableColumn.Derived.TRACE_IDS);
             case Column.Id.SPAN_ID -> columns.add(NumberField.SPAN_ID);
             case Column.Id.SPAN_PARENT_ID -> columns.add(NumberField.SPAN_PARENT_ID);

@@ -68,8 +68,8 @@ public abstract class SpanKeys {
                         case Column.Text text ->
                                 new OfText(
                                         context.table.strings(text.field()), owners(context, text));
-                        case Column.TraceOutcome _ ->
-                                new OfText(context.traceOutcomes(), context.spanTrace());
+                        case Column.Computed text ->
+                                new OfText(context.computed(text), owners(context, text));
                         case Column.Key key -> ofKey(context, key);
                         case Column.UnscopedKey u -> throw new IllegalStateException(u.key());
                         case Column.Id id -> new OfSource(FieldSource.of(context, field));

@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.engine;
 
+import io.tempo.core.calls.Calls;
 import io.tempo.core.cause.TraceOutcomes;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -23,6 +24,7 @@ final class TableContext {
     private int[] spanTrace;
     private int[] parents;
     private StringColumn traceOutcomes;
+    private Calls calls;
 
     TableContext(
             TraceTable table, CompiledRegexes regexes, Dialect dialect, BooleanSupplier cancelled) {
@@ -78,8 +80,23 @@ final class TableContext {
         return parents;
     }
 
-    /** The outcome of each trace. */
-    StringColumn traceOutcomes() {
+    /** A column that is derived from whole traces. */
+    StringColumn computed(Column.Computed column) {
+        return switch (column) {
+            case TRACE_OUTCOME -> traceOutcomes();
+            case CALL_TARGET -> calls().targets();
+            case CALL_OUTCOME -> calls().outcomes();
+        };
+    }
+
+    private Calls calls() {
+        if (calls == null) {
+            calls = new Calls(table, parents());
+        }
+        return calls;
+    }
+
+    private StringColumn traceOutcomes() {
         if (traceOutcomes == null) {
             traceOutcomes = TraceOutcomes.compute(table);
         }

@@ -5,40 +5,53 @@ import java.util.List;
 /** The values behind a series of quantiles. Its sketches are merged only on demand. Immutable. */
 public final class Distribution {
 
-private final List<byte[]> sketches;
-private final int scale;
-private final int countPerSpan;
-private final double unit;
+    private final List<byte[]> sketches;
+    private final int scale;
+    private final int countPerSpan;
+    private final double unit;
 
-Distribution(List<byte[]> sketches, int scale, int countPerSpan, double unit) {
-this.sketches = sketches; this.scale = scale; this.countPerSpan = countPerSpan; this.unit = unit;
-}
+    Distribution(List<byte[]> sketches, int scale, int countPerSpan, double unit) {
+        this.sketches = sketches;
+        this.scale = scale;
+        this.countPerSpan = countPerSpan;
+        this.unit = unit;
+    }
 
-/** The values of one or more series of the same answer together. */
-public static Distribution union(List<Distribution> parts) {
-Distribution first = parts.getFirst();
-return new Distribution(parts.stream().flatMap(part -> part.sketches.stream()).toList(), first.scale, first.countPerSpan, first.unit);
-}
+    /** The values of one or more series of the same answer together. */
+    public static Distribution union(List<Distribution> parts) {
+        Distribution first = parts.getFirst();
+        return new Distribution(
+                parts.stream().flatMap(part -> part.sketches.stream()).toList(),
+                first.scale,
+                first.countPerSpan,
+                first.unit);
+    }
 
-/** The number of values; fractional if the query extrapolates. */
-public double count() {
-return (double) sketches.stream().mapToLong(Distribution::total).sum() / countPerSpan;
-}
+    /** The number of values; fractional if the query extrapolates. */
+    public double count() {
+        return (double) sketches.stream().mapToLong(Distribution::total).sum() / countPerSpan;
+    }
 
-/** A quantile from 0 to 1, in the unit of the series; 0 if there are no values. */
-public double quantile(double quantile) {
-Sketch.Writer writer = new Sketch.Writer();
-byte[] all = {};
-for (byte[] sketch : sketches) { all = writer.merge(all, 0, sketch, 0); }
-long rest = Sketch.rank(quantile, total(all));
-Sketch.Reader in = new Sketch.Reader(all);
-while (in.next() && in.count < rest) { rest -= in.count; }
-return SketchKeys.value(in.key, scale) / unit;
-}
+    /** A quantile from 0 to 1, in the unit of the series; 0 if there are no values. */
+    public double quantile(double quantile) {
+        Sketch.Writer writer = new Sketch.Writer();
+        byte[] all = {};
+        for (byte[] sketch : sketches) {
+            all = writer.merge(all, 0, sketch, 0);
+        }
+        long rest = Sketch.rank(quantile, total(all));
+        Sketch.Reader in = new Sketch.Reader(all);
+        while (in.next() && in.count < rest) {
+            rest -= in.count;
+        }
+        return SketchKeys.value(in.key, scale) / unit;
+    }
 
-private static long total(byte[] sketch) {
-long total = 0;
-for (Sketch.Reader in = new Sketch.Reader(sketch); in.next(); ) { total += in.count; }
-return total;
-}
+    private static long total(byte[] sketch) {
+        long total = 0;
+        for (Sketch.Reader in = new Sketch.Reader(sketch); in.next(); ) {
+            total += in.count;
+        }
+        return total;
+    }
 }

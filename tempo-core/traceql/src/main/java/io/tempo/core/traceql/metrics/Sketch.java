@@ -18,11 +18,11 @@ final class Sketch {
 
     private Sketch() {}
 
-/** The nearest rank of a quantile among so many values. */
-static long rank(double quantile, long count) {
-// Without the factor, 0.07 * 100 would be rounded up to 8.
-return (long) Math.ceil(quantile * count * (1 - 1e-15));
-}
+    /** The nearest rank of a quantile among so many values. */
+    static long rank(double quantile, long count) {
+        // Without the factor, 0.07 * 100 would be rounded up to 8.
+        return (long) Math.ceil(quantile * count * (1 - 1e-15));
+    }
 
     /** Walks over the buckets of a sketch. For one thread. */
     static final class Reader {

@@ -157,17 +157,28 @@ final class Sketches extends Accumulator {
             byte[] sketch = cells[group * intervals + i];
             int buckets = sketch == null ? 0 : decode(sketch);
             for (int q = 0; buckets > 0 && q < values.length; q++) {
-                int at = Arrays.binarySearch(ranks, 0, buckets, Sketch.rank(quantiles.get(q), ranks[buckets - 1]));
+                int at =
+                        Arrays.binarySearch(
+                                ranks,
+                                0,
+                                buckets,
+                                Sketch.rank(quantiles.get(q), ranks[buckets - 1]));
                 values[q][i] = SketchKeys.value(keys[at < 0 ? -at - 1 : at], scale);
             }
         }
         return values;
     }
 
-/** The values of a group in all intervals, each divided by {@code unit}. */
-Distribution distribution(int group, double unit) {
-return new Distribution(Arrays.stream(cells, group * intervals, (group + 1) * intervals).filter(Objects::nonNull).toList(), scale, countPerSpan, unit);
-}
+    /** The values of a group in all intervals, each divided by {@code unit}. */
+    Distribution distribution(int group, double unit) {
+        return new Distribution(
+                Arrays.stream(cells, group * intervals, (group + 1) * intervals)
+                        .filter(Objects::nonNull)
+                        .toList(),
+                scale,
+                countPerSpan,
+                unit);
+    }
 
     /** Fills {@link #keys} and {@link #ranks}; returns the number of buckets. */
     private int decode(byte[] sketch) {

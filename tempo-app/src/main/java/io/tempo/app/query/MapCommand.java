@@ -1,0 +1,78 @@
+package io.tempo.app.query;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import io.tempo.app.client.ApiRequest;
+import io.tempo.app.terminal.Quantity;
+import io.tempo.app.terminal.Table;
+import io.tempo.app.terminal.Terminal;
+import io.tempo.app.terminal.TimeOptions;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+import java.io.PrintWriter;
+
+/** {@code tempo query map}. */
+@Command(
+        name = "map",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = "Lists what each service calls, the failing connections first.")
+final class MapCommand extends ApiCommand {
+
+    @Parameters(
+            paramLabel = "QUERY",
+            arity = "0..1",
+            description = "only the traces that this TraceQL query finds")
+    private String query;
+
+    @Mixin private TimeOptions times;
+
+    @Override
+    ApiRequest request() {
+        return new ApiRequest("api", "map")
+                .with("q", meant(query, times.range()).query())
+                .with(times.range());
+    }
+
+    @Override
+    void show(JsonNode answer, Terminal terminal, PrintWriter out) {
+        answer.path("warnings").forEach(warning -> warn(warning.asText()));
+        if (answer.path("edges").isEmpty()) {
+            out.println("no calls found");
+            return;
+        }
+        Table table =
+                new Table(
+                        new Table.Column("FROM", false, 12),
+                        new Table.Column("TO", false, 12),
+                        new Table.Column("CALLS", true, 0),
+                        new Table.Column("FAILED", true, 0),
+                        new Table.Column("UNANSWERED", true, 0),
+                        new Table.Column("REFUSED", true, 0),
+                        new Table.Column("P95", true, 0));
+        for (JsonNode edge : answer.path("edges")) {
+            String from = name(edge.path("from"));
+            String to = name(edge.path("to"));
+            if (edge.path("linked").asBoolean()) {
+                table.add(from, to, "linked", "", "", "", "");
+            } else {
+                table.add(
+                        from,
+                        to,
+                        edge.path("calls").asText(),
+                        edge.path("failed").asText(),
+                        edge.path("unanswered").asText(),
+                        edge.path("refused").asText(),
+                        Quantity.duration(Math.round(edge.path("p95Ms").asDouble() * 1e6)));
+            }
+        }
+        table.print(terminal, out);
+    }
+
+    private static String name(JsonNode id) {
+        return id.asText().substring(id.asText().indexOf(':') + 1);
+    }
+}

@@ -1,0 +1,179 @@
+package io.tempo.core.calls;
+
+import io.tempo.core.columns.SpanOutcomes;
+import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.Texts;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.AttributeColumn;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.Conventions;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.model.ValueType;
+import io.tempo.core.traceql.SpanKind;
+
+import java.util.List;
+import java.util.function.IntFunction;
+import java.util.stream.Stream;
+
+/**
+ * Computes TraceQL's {@code span:callTarget} and {@code span:callOutcome}, in time linear in the
+ * spans. One span stands for each call:
+ *
+ * <ul>
+ *   <li>a span whose parent has another service. The call has the worse outcome of its two ends;
+ *   <li>a client span with no call below it, since one library often wraps another;
+ *   <li>a client or producer span with an error, if no call below it has one.
+ * </ul>
+ */
+public final class Calls {
+    /** The TraceQL condition for the spans that stand for calls. */
+    public static final String CONDITION = "span:callTarget != \"\"";
+
+    /** The columns that are usually read, beside those that tell each span's parent. */
+    public static final List<TableColumn> COLUMNS =
+            Stream.<TableColumn>concat(
+                            Stream.of(
+                                    NumberField.SPAN_KIND,
+                                    StringField.SPAN_OUTCOME,
+                                    new TableColumn.Attribute(
+                                            AttributeScope.RESOURCE,
+                                            TraceTable.SERVICE_NAME,
+                                            true)),
+                            Stream.of(
+                                            Conventions.DATABASE_SYSTEM,
+                                            Conventions.DATABASE_NAME,
+                                            Conventions.HOST,
+                                            Conventions.PORT,
+                                            Conventions.RPC_SERVICE)
+                                    .flatMap(List::stream)
+                                    .map(
+                                            key ->
+                                                    new TableColumn.Attribute(
+                                                            AttributeScope.SPAN, key, true)))
+                    .toList();
+
+    private static final byte CALL_BELOW = 1;
+    private static final byte ERROR_BELOW = 2;
+
+    private final int[] parents;
+    private final long[] kinds;
+    private final IntFunction<SpanOutcome> spanOutcomes;
+    private final boolean[] entersService;
+    private final byte[] below;
+    private final StringColumn targets;
+    private final StringColumn outcomes;
+
+    /**
+     * Finds the calls of a table.
+     *
+     * @param parents the row of each span's parent, or -1
+     */
+    public Calls(TraceTable table, int[] parents) {
+        this.parents = parents;
+        this.kinds = table.numbers(NumberField.SPAN_KIND);
+        this.spanOutcomes = SpanOutcomes.of(table);
+        this.entersService = entriesOf(table, parents);
+        this.below = new byte[parents.length];
+        StringColumn own = table.strings(StringField.SPAN_OUTCOME);
+        int[] outcomeIds = new int[parents.length];
+        for (int span = 0; span < parents.length; span++) {
+            int worse = worseEnd(span);
+            outcomeIds[span] = own.ids()[worse];
+            if (entersService[span] || is(span, SpanKind.SERVER) || mayCall(span)) {
+                markAbove(span, hasError(worse) ? CALL_BELOW | ERROR_BELOW : CALL_BELOW);
+            }
+        }
+        TargetReader reader = new TargetReader(table);
+        int[] targetIds = new int[parents.length];
+        for (int span = 0; span < parents.length; span++) {
+            targetIds[span] = target(span, reader);
+        }
+        this.targets = new StringColumn(targetIds, reader.texts());
+        this.outcomes = new StringColumn(outcomeIds, own.strings());
+    }
+
+    /** For each span, a {@link CallTarget#text}; "" if it stands for no call. */
+    public StringColumn targets() {
+        return targets;
+    }
+
+    /** For each span, the outcome of its call; its own if it stands for none. */
+    public StringColumn outcomes() {
+        return outcomes;
+    }
+
+    private static boolean[] entriesOf(TraceTable table, int[] parents) {
+        boolean[] entries = new boolean[parents.length];
+        AttributeColumn services =
+                table.attribute(AttributeScope.RESOURCE, TraceTable.SERVICE_NAME);
+        if (services == null) {
+            return entries;
+        }
+        Texts names = new Texts(services.strings());
+        int[] resources = table.spanResource();
+        for (int span = 0; span < parents.length; span++) {
+            int own = resources[span];
+            int above = parents[span] < 0 ? own : resources[parents[span]];
+            entries[span] =
+                    own != above
+                            && services.types()[own] == ValueType.STRING
+                            && services.types()[above] == ValueType.STRING
+                            && !names.get((int) services.values()[own])
+                                    .equals(names.get((int) services.values()[above]));
+        }
+        return entries;
+    }
+
+    private int worseEnd(int span) {
+        int caller = parents[span];
+        return entersService[span]
+                        && isOutgoing(caller)
+                        && (!hasError(span) || spanOutcomes.apply(caller) == SpanOutcome.FAILED)
+                ? caller
+                : span;
+    }
+
+    /** Marks the spans above one, up to where their service was entered. */
+    private void markAbove(int span, int flags) {
+        int at = parents[span];
+        while (at >= 0 && (below[at] & flags) != flags) {
+            below[at] |= (byte) flags;
+            at = entersService[at] ? -1 : parents[at];
+        }
+    }
+
+    private int target(int span, TargetReader reader) {
+        if (mayCall(span) && (below[span] & (hasError(span) ? ERROR_BELOW : CALL_BELOW)) == 0) {
+            int target = reader.idOf(span, false);
+            if (target != TargetReader.UNKNOWN || (hasError(span) && !entersService[span])) {
+                return target;
+            }
+        }
+        if (!entersService[span]) {
+            return TargetReader.NONE;
+        }
+        // A producer names its broker, which is no address of the consumer.
+        return is(parents[span], SpanKind.CLIENT)
+                ? reader.idOf(parents[span], true)
+                : TargetReader.SOME_SERVICE;
+    }
+
+    private boolean mayCall(int span) {
+        return is(span, SpanKind.CLIENT) || (is(span, SpanKind.PRODUCER) && hasError(span));
+    }
+
+    private boolean isOutgoing(int span) {
+        return is(span, SpanKind.CLIENT) || is(span, SpanKind.PRODUCER);
+    }
+
+    private boolean is(int span, SpanKind kind) {
+        return kinds[span] == kind.code();
+    }
+
+    private boolean hasError(int span) {
+        return spanOutcomes.apply(span) != SpanOutcome.OK;
+    }
+}

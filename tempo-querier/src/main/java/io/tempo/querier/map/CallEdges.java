@@ -1,0 +1,159 @@
+package io.tempo.querier.map;
+
+import io.tempo.core.calls.CallTarget;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.traceql.metrics.Distribution;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.map.ServiceMap.Edge;
+import io.tempo.querier.map.ServiceMap.Node;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Puts calls on edges. A call that no span answers goes to the service that otherwise answers such
+ * calls: that service is down, or its span has not arrived. A call with an error is never left out.
+ */
+final class CallEdges {
+    /**
+     * SDKs export every five seconds. Until then, a call to a service looks like an external one.
+     */
+    private static final long ARRIVING_SECONDS = 15;
+
+    /** How long before the range a service that is down may have answered last. */
+    private static final long LOOKBACK_SECONDS = 3600;
+
+    private final MapSource source;
+    private final Selection traces;
+    private final Consumer<String> warnings;
+    private final Callees callees = new Callees();
+
+    private record Ends(String from, String to) {}
+
+    CallEdges(MapSource source, Selection traces, Consumer<String> warnings) {
+        this.source = source;
+        this.traces = traces;
+        this.warnings = warnings;
+    }
+
+    List<Edge> find(long nowSeconds) throws InterruptedException {
+        List<CallGroup> groups = new ArrayList<>(CallGroup.find(source, traces));
+        callees.learn(groups);
+        if (groups.stream()
+                .anyMatch(group -> group.outcome() == SpanOutcome.FAILED && isExternal(group))) {
+            lookBack();
+        }
+        Predicate<CallGroup> ambiguous =
+                group ->
+                        !group.isAnswered()
+                                && group.outcome() == SpanOutcome.OK
+                                && callees.of(group).size() > 1;
+        long leftOut = count(groups, ambiguous);
+        groups.removeIf(ambiguous);
+        Map<Ends, List<CallGroup>> edges = byEnds(groups);
+        leftOut += removeArriving(edges, nowSeconds);
+        if (leftOut > 0) {
+            warnings.accept(
+                    "Successful calls that are left out because no span says yet which service"
+                        + " answered: "
+                            + leftOut);
+        }
+        return edges.entrySet().stream().map(edge -> edge(edge.getKey(), edge.getValue())).toList();
+    }
+
+    /** Learns from the time before, and from the traces that the query does not select. */
+    private void lookBack() throws InterruptedException {
+        long start = Math.max(0, traces.startSeconds() - LOOKBACK_SECONDS);
+        long end = traces.equals(traces.everything()) ? traces.startSeconds() : traces.endSeconds();
+        if (start < end) {
+            callees.learn(CallGroup.find(source, Selection.of("", start, end)));
+        }
+    }
+
+    /** Removes external servers that only the last seconds show, and counts their calls. */
+    private long removeArriving(Map<Ends, List<CallGroup>> edges, long nowSeconds)
+            throws InterruptedException {
+        long start = Math.max(traces.startSeconds(), nowSeconds - ARRIVING_SECONDS);
+        List<Ends> doubtful =
+                edges.keySet().stream()
+                        .filter(
+                                ends ->
+                                        edges.get(ends).stream()
+                                                .allMatch(
+                                                        group ->
+                                                                group.outcome() == SpanOutcome.OK
+                                                                        && isExternal(group)))
+                        .toList();
+        if (doubtful.isEmpty() || start >= traces.endSeconds()) {
+            return 0;
+        }
+        Map<Ends, List<CallGroup>> newest =
+                byEnds(
+                        CallGroup.find(
+                                source, new Selection(traces.query(), start, traces.endSeconds())));
+        long removed = 0;
+        for (Ends ends : doubtful) {
+            long calls = count(edges.get(ends), _ -> true);
+            if (count(newest.getOrDefault(ends, List.of()), _ -> true) >= calls) {
+                edges.remove(ends);
+                removed += calls;
+            }
+        }
+        return removed;
+    }
+
+    private boolean isExternal(CallGroup group) {
+        return group.target().kind() == CallTarget.Kind.EXTERNAL && callees.of(group).isEmpty();
+    }
+
+    private Map<Ends, List<CallGroup>> byEnds(List<CallGroup> groups) {
+        return groups.stream()
+                .collect(
+                        Collectors.groupingBy(
+                                group -> new Ends(Node.serviceId(group.caller()), calleeId(group)),
+                                HashMap::new,
+                                Collectors.toList()));
+    }
+
+    private String calleeId(CallGroup group) {
+        Set<String> services = group.isAnswered() ? Set.of(group.callee()) : callees.of(group);
+        if (services.size() == 1) {
+            return Node.serviceId(services.iterator().next());
+        }
+        CallTarget target = group.target();
+        String name = target.name().isEmpty() ? target.rpcService() : target.name();
+        return Node.id(target.kind(), name.isEmpty() ? "unknown" : name);
+    }
+
+    private static Edge edge(Ends ends, List<CallGroup> groups) {
+        Predicate<CallGroup> failed = group -> group.outcome() == SpanOutcome.FAILED;
+        boolean toService = ends.to().startsWith(Node.serviceId(""));
+        List<String> conditions =
+                groups.stream().map(CallGroup::condition).distinct().sorted().toList();
+        double p95Seconds =
+                Distribution.union(groups.stream().map(CallGroup::seconds).toList()).quantile(0.95);
+        return new Edge(
+                ends.from(),
+                ends.to(),
+                count(groups, _ -> true),
+                count(groups, failed),
+                count(groups, group -> group.outcome() == SpanOutcome.REFUSED),
+                toService ? count(groups, failed.and(group -> !group.isAnswered())) : 0,
+                Math.round(p95Seconds * 1e9) / 1e6,
+                false,
+                conditions.size() == 1
+                        ? conditions.getFirst()
+                        : "((" + String.join(") || (", conditions) + "))");
+    }
+
+    private static long count(List<CallGroup> groups, Predicate<CallGroup> wanted) {
+        return Math.round(
+                groups.stream().filter(wanted).mapToDouble(group -> group.seconds().count()).sum());
+    }
+}

@@ -1,0 +1,65 @@
+package io.tempo.querier.map;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** Learns from answered calls which services are behind an address or an RPC interface. */
+final class Callees {
+    private static final Pattern LOOPBACK = Pattern.compile("localhost\\b|127\\.|\\[?::1\\b");
+
+    private final Map<Key, Set<String>> services = new HashMap<>();
+
+    /** A part that is "" stands for any. */
+    private record Key(String caller, String address, String rpcService) {}
+
+    void learn(List<CallGroup> groups) {
+        for (CallGroup group : groups) {
+            if (group.isAnswered()) {
+                keys(group)
+                        .forEach(
+                                key ->
+                                        services.computeIfAbsent(key, _ -> new HashSet<>())
+                                                .add(group.callee()));
+            }
+        }
+    }
+
+    /**
+     * The services that answer such calls: several behind a gateway, none for an external server.
+     */
+    Set<String> of(CallGroup group) {
+        return keys(group).stream()
+                .map(services::get)
+                .filter(Objects::nonNull)
+                .min(Comparator.comparingInt(Set::size))
+                .orElse(Set.of());
+    }
+
+    /** The most specific first. */
+    private static List<Key> keys(CallGroup group) {
+        String address = group.target().name();
+        String rpcService = group.target().rpcService();
+        List<Key> keys = new ArrayList<>();
+        if (!address.isEmpty()) {
+            keys.add(new Key(group.caller(), address, rpcService));
+            // Each caller has a localhost of its own.
+            keys.add(
+                    new Key(
+                            LOOPBACK.matcher(address).lookingAt() ? group.caller() : "",
+                            address,
+                            ""));
+        }
+        if (!rpcService.isEmpty()) {
+            keys.add(new Key(group.caller(), "", rpcService));
+            keys.add(new Key("", "", rpcService));
+        }
+        return keys;
+    }
+}

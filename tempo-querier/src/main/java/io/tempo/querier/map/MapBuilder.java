@@ -1,0 +1,97 @@
+package io.tempo.querier.map;
+
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.traceql.metrics.Series;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.map.ServiceMap.Edge;
+import io.tempo.querier.map.ServiceMap.Node;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Makes the map of some traces. For one thread and one map. */
+public final class MapBuilder {
+    private static final String REQUESTS =
+            "kind = server || kind = consumer || nestedSetParent < 0";
+
+    /** A crawler calls more hosts than anyone can look at. Failing edges are never cut. */
+    private static final int MAX_EDGES = 10_000;
+
+    private final MapSource source;
+    private final Selection traces;
+    private final Map<String, Node> nodes = new TreeMap<>();
+    private final List<Edge> edges = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
+
+    /** An empty map. */
+    public MapBuilder(MapSource source, Selection traces) {
+        this.source = source;
+        this.traces = traces;
+        if (!traces.canBeCounted()) {
+            warnings.add(
+                    "The query has several stages, so the map has only its spans, not their whole"
+                        + " traces");
+        }
+    }
+
+    /** Adds the services with their requests, and all their calls. */
+    public void addCalls(Instant now) throws InterruptedException {
+        edges.addAll(new CallEdges(source, traces, warnings::add).find(now.getEpochSecond()));
+        String count = " | count_over_time() by (" + Labels.SERVICE + ", span:outcome)";
+        for (Series series : source.measure(TraceSpans.where(traces, REQUESTS, count))) {
+            long requests = Math.round(series.values()[0]);
+            boolean failed =
+                    Labels.text(series.labels(), "span:outcome").equals(SpanOutcome.FAILED.word());
+            add(
+                    Node.serviceId(Labels.text(series.labels(), Labels.SERVICE)),
+                    requests,
+                    failed ? requests : 0);
+        }
+    }
+
+    /** Adds the span links between services that have no edge yet. */
+    public void addLinks() throws InterruptedException {
+        for (Edge link : LinkEdges.find(source, traces)) {
+            if (edges.stream()
+                    .noneMatch(
+                            edge ->
+                                    edge.from().equals(link.from())
+                                            && edge.to().equals(link.to()))) {
+                edges.add(link);
+            }
+        }
+    }
+
+    /** The map of what was added. */
+    public ServiceMap build() {
+        edges.sort(
+                Comparator.comparingLong(Edge::failed)
+                        .thenComparingLong(Edge::calls)
+                        .reversed()
+                        .thenComparing(Edge::from)
+                        .thenComparing(Edge::to));
+        long failing = edges.stream().filter(edge -> edge.failed() > 0).count();
+        List<Edge> kept = edges.stream().limit(Math.max(MAX_EDGES, failing)).toList();
+        if (kept.size() < edges.size()) {
+            warnings.add(
+                    "Rare connections without failures that are left out: "
+                            + (edges.size() - kept.size()));
+        }
+        Map<String, Node> called = new TreeMap<>();
+        for (Edge edge : kept) {
+            add(edge.from(), 0, 0);
+            called.merge(edge.to(), Node.of(edge.to(), edge.calls(), edge.failed()), Node::plus);
+        }
+        called.forEach((id, node) -> nodes.merge(id, node, Node::max));
+        warnings.addAll(source.warnings());
+        return new ServiceMap(List.copyOf(nodes.values()), kept, List.copyOf(warnings));
+    }
+
+    private void add(String id, long requests, long failed) {
+        nodes.merge(id, Node.of(id, requests, failed), Node::plus);
+    }
+}

@@ -1,0 +1,61 @@
+package io.tempo.querier.map;
+
+import io.tempo.core.calls.CallTarget;
+
+import java.util.List;
+
+/**
+ * The answer of {@code /api/map}.
+ *
+ * @param edges those with the most failed calls first, then the busiest
+ */
+public record ServiceMap(List<Node> nodes, List<Edge> edges, List<String> warnings) {
+
+    /**
+     * A service, a database or an external server.
+     *
+     * @param id its kind and its name, with a colon between them
+     * @param requests the calls to it, or its server, consumer and root spans if these are more
+     * @param failed those of them that failed
+     */
+    public record Node(String id, String kind, String name, long requests, long failed) {
+        static String id(CallTarget.Kind kind, String name) {
+            return kind.word() + ':' + name;
+        }
+
+        static String serviceId(String name) {
+            return id(CallTarget.Kind.SERVICE, name);
+        }
+
+        static Node of(String id, long requests, long failed) {
+            String[] parts = id.split(":", 2);
+            return new Node(id, parts[0], parts[1], requests, failed);
+        }
+
+        Node max(Node other) {
+            return of(id, Math.max(requests, other.requests), Math.max(failed, other.failed));
+        }
+
+        Node plus(Node other) {
+            return of(id, requests + other.requests, failed + other.failed);
+        }
+    }
+
+    /**
+     * The calls from one node to another, by their ids.
+     *
+     * @param unanswered failed calls to a service that has no span for them
+     * @param linked whether only span links show it; then it has no figures
+     * @param condition TraceQL, without braces, that selects one span for each call
+     */
+    public record Edge(
+            String from,
+            String to,
+            long calls,
+            long failed,
+            long refused,
+            long unanswered,
+            double p95Ms,
+            boolean linked,
+            String condition) {}
+}

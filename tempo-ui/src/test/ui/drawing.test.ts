@@ -1,0 +1,47 @@
+import type { Edge, MapNode } from '../../main/ui/api/map';
+import { curve, draw, placeLabels } from '../../main/ui/views/map/drawing';
+import { equal, test } from './testing';
+
+/** Each service calls five others. The last one is the least busy, and has failed once. */
+function treeOf(services: number) {
+  const nodes = Array.from({ length: services }, (_, i): MapNode => ({
+    id: `s${i}`,
+    name: `s${i}`,
+    kind: 'service',
+    requests: 0,
+    failed: 0,
+  }));
+  const edges = nodes
+    .slice(1)
+    .map(
+      ({ id }, i) =>
+        ({ from: `s${Math.floor(i / 5)}`, to: id, calls: 1000 - i, failed: Number(i === services - 2) }) as Edge,
+    );
+  return { nodes, edges: edges.sort((a, b) => b.failed - a.failed) };
+}
+
+test('a large map is small enough to read, and has the way to a rare failure', () => {
+  const { nodes, edges } = treeOf(300);
+  const { lines, height } = draw(nodes, edges, false);
+  const way = ['s2', 's11', 's59', 's299'];
+  equal(
+    way.filter((id) => [...lines.keys()].some(({ to }) => to === id)),
+    way,
+  );
+  equal(height < 640, true);
+  equal(draw(nodes, edges, true).boxes.size, 300);
+});
+
+test('no label covers a line', () => {
+  const { nodes, edges } = treeOf(16);
+  const drawing = draw(nodes, edges, false);
+  const labels = [...placeLabels(drawing, new Map(edges.map((edge) => [edge, 36]))).values()];
+  const lines = new Path2D([...drawing.lines.values()].map(curve).join(''));
+  const canvas = document.createElement('canvas').getContext('2d')!;
+  const covering = labels.filter(({ x, y, width, height }) =>
+    Array.from({ length: width * height }).some((_, i) =>
+      canvas.isPointInStroke(lines, x + (i % width), y + i / width),
+    ),
+  );
+  equal([labels.length, covering.length], [edges.length, 0]);
+});

@@ -1,0 +1,100 @@
+package io.tempo.browser;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+
+/** The first pages on a busy server, with the browser's clock stopped at its newest trace. */
+@ExtendWith(ShopInBrowser.class)
+class FirstScreenTest {
+    private static final long NOW_MILLIS = System.currentTimeMillis() / 1000 * 1000 - 60_000;
+
+    /** Counts metrics queries, and refuses those that have the text in {@code refused}. */
+    private static final String WATCH =
+            """
+            const plain = window.fetch;
+            let queries = 0;
+            window.fetch = async (address, options) => {
+              document.body.dataset.queries = queries += address.includes('api/metrics');
+              return window.refused && address.includes(window.refused)
+                ? new Response('busy', { status: 429 })
+                : plain(address, options);
+            };
+            """;
+
+    private static RunningTempo tempo;
+
+    @BeforeAll
+    static void send(@TempDir Path data) throws Exception {
+        tempo = new RunningTempo(data);
+        Shop shop = new Shop(1);
+        for (int age = 200; age < 290_000; age += 200) {
+            Shop.Made root =
+                    shop.root(
+                            "web",
+                            age < 5000 ? "Fragment" : "Whole",
+                            (NOW_MILLIS - age) * 1_000_000,
+                            10);
+            if (age < 40_000 && age % 1000 == 0) {
+                root.fail("disk full", null);
+            }
+            root.finish();
+        }
+        tempo.send(shop.request());
+    }
+
+    @AfterAll
+    static void stop() {
+        if (tempo != null) {
+            tempo.close();
+        }
+    }
+
+    @Test
+    void tracesThatAreStillArrivingAreShownOnRequest(Browser browser) {
+        open(browser, "Search", "");
+        browser.see(".found > li:first-child", "Whole");
+        assertThat(browser.count(".arriving")).isZero();
+        browser.click(".summary a", "still arriving");
+        browser.see(".found > li:first-child:has(.arriving)", "Fragment");
+    }
+
+    @Test
+    void aNewErrorIsNamedAndLeadsToItsGroup(Browser browser) {
+        open(browser, "Search", "");
+        assertThat(browser.see(".wrong-now a", "New error").getText())
+                .contains("since", "disk full");
+        browser.click(".wrong-now a", "New error");
+        browser.see(".error-groups", "disk full");
+    }
+
+    @Test
+    void aPartThatFailsLeavesTheOthersAndIsRepeatedAlone(Browser browser) {
+        open(browser, "Explore", "quantile");
+        browser.see(".chart:nth-child(1)", "1,449 in all");
+        browser.see(".chart:nth-child(2)", "39 in all");
+        browser.see(".chart:nth-child(3) .problem", "Duration: busy");
+        browser.see(".groups .problem", "busy");
+        browser.see("body[data-queries='6']", "");
+        browser.run("window.refused = ''");
+        browser.click(".chart .problem button", "Try again");
+        browser.see(".chart:nth-child(3)", "p99");
+        browser.see(".groups tbody", "web");
+        browser.see("body[data-queries='9']", "");
+    }
+
+    private static void open(Browser browser, String page, String refused) {
+        browser.open(tempo.address("/ui/?p=live&since=5m"));
+        browser.run(
+                WATCH
+                        + "window.refused = '%s'; Date.now = () => %d;"
+                                .formatted(refused, NOW_MILLIS));
+        browser.click("nav a", page);
+    }
+}
