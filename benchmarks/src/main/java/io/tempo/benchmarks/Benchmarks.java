@@ -11,6 +11,7 @@ import java.io.IOException;
         name = "benchmarks",
         description = "Measures a server with Tempo's API and configuration. Linux only.",
         subcommands = {
+            LiveIncident.class,
             IngestCost.class,
             Investigation.class,
             Spike.class,

@@ -4,7 +4,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -12,6 +14,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 
 /** Sends the {@link BusyFleet}'s spans of now, each request when it is due. */
 final class FleetSender {
@@ -39,13 +42,20 @@ final class FleetSender {
                         Instant.now(),
                         length,
                         interval);
+        return send(api, Stream.generate(fleet::next).takeWhile(Objects::nonNull).iterator());
+    }
+
+    /** Likewise, for any requests. */
+    static Sent send(ServerApi api, Iterator<BusyFleet.Request> requests)
+            throws InterruptedException, ExecutionException {
         Semaphore connections = new Semaphore(CONNECTIONS);
         LongAdder refusals = new LongAdder();
         List<Future<Long>> pushes = new ArrayList<>();
         long spans = 0;
         // Virtual threads could queue behind the bucket's, which is not the server's latency.
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
-            for (BusyFleet.Request next = fleet.next(); next != null; next = fleet.next()) {
+            while (requests.hasNext()) {
+                BusyFleet.Request next = requests.next();
                 byte[] body = next.body();
                 spans += next.spans();
                 TimeUnit.MILLISECONDS.sleep(

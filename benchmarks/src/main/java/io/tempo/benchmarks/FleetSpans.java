@@ -2,14 +2,11 @@ package io.tempo.benchmarks;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.opentelemetry.proto.common.v1.AnyValue;
-import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
 import io.tempo.core.otlp.ProtoWriter;
 
-import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -37,10 +34,10 @@ final class FleetSpans {
     private final ProtoWriter ofTrace = new ProtoWriter(256);
     private final ProtoWriter ofClient = new ProtoWriter(256);
 
-    /** Where attributes are written, and as which field. */
+    /** The message that is being written. */
     private ProtoWriter out;
 
-    private int field;
+    private SpanWriter fields;
 
     FleetSpans(SplittableRandom random) {
         this.random = random;
@@ -104,15 +101,7 @@ final class FleetSpans {
         writeTo(scope, Span.ATTRIBUTES_FIELD_NUMBER);
         int span = out.begin(ScopeSpans.SPANS_FIELD_NUMBER);
         long id = random.nextLong() | 1;
-        out.bytes(Span.TRACE_ID_FIELD_NUMBER, traceId);
-        out.bytes(Span.SPAN_ID_FIELD_NUMBER, ByteBuffer.allocate(8).putLong(id).array());
-        if (parent != 0) {
-            out.bytes(
-                    Span.PARENT_SPAN_ID_FIELD_NUMBER,
-                    ByteBuffer.allocate(8).putLong(parent).array());
-        }
-        out.fixed64(Span.START_TIME_UNIX_NANO_FIELD_NUMBER, startNanos);
-        out.fixed64(Span.END_TIME_UNIX_NANO_FIELD_NUMBER, endNanos);
+        fields.ids(traceId, id, parent).times(startNanos, endNanos);
         out.raw(ofTrace.array(), 0, ofTrace.size());
         String noun = any(NOUNS);
         boolean failed = below(50) == 0;
@@ -214,24 +203,15 @@ final class FleetSpans {
 
     private void writeTo(ProtoWriter writer, int attributeField) {
         out = writer;
-        field = attributeField;
+        fields = new SpanWriter(writer, attributeField);
     }
 
     private void text(String key, String value) {
-        attribute(key, () -> out.bytes(AnyValue.STRING_VALUE_FIELD_NUMBER, value.getBytes(UTF_8)));
+        fields.text(key, value);
     }
 
     private void number(String key, int value) {
-        attribute(key, () -> out.varint(AnyValue.INT_VALUE_FIELD_NUMBER, value));
-    }
-
-    private void attribute(String key, Runnable writeValue) {
-        int attribute = out.begin(field);
-        out.bytes(KeyValue.KEY_FIELD_NUMBER, key.getBytes(UTF_8));
-        int value = out.begin(KeyValue.VALUE_FIELD_NUMBER);
-        writeValue.run();
-        out.end(value);
-        out.end(attribute);
+        fields.integer(key, value);
     }
 
     private int below(int bound) {

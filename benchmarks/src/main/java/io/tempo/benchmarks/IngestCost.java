@@ -28,7 +28,7 @@ import java.util.stream.Stream;
                         + " merged and indexed them in a bucket.")
 final class IngestCost implements Callable<Integer> {
 
-    private static final String SETTINGS =
+    static final String SETTINGS =
             """
             query_frontend:
               query_end_cutoff: 0s

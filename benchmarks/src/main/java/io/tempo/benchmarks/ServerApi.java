@@ -160,7 +160,7 @@ final class ServerApi implements AutoCloseable {
         answer(tenant, "/api/v2/traces/" + id, "application/protobuf");
     }
 
-    private static String question(String query, long startSeconds, long endSeconds) {
+    static String question(String query, long startSeconds, long endSeconds) {
         return "q=%s&start=%d&end=%d"
                 .formatted(
                         URLEncoder.encode(query, StandardCharsets.UTF_8), startSeconds, endSeconds);

@@ -1,0 +1,210 @@
+package io.tempo.benchmarks;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.function.DoubleSupplier;
+import java.util.stream.Stream;
+
+/** Measures an investigation of the last minutes while spans arrive at full rate. */
+@Command(
+        name = "live",
+        description =
+                "Sends a marketplace's spans in real time, asks about them meanwhile, and checks"
+                    + " each answer. Exits with 1 if one is wrong or a request is refused.")
+final class LiveIncident implements Callable<Integer> {
+
+    /** Until then all pods have exported the spans of a moment. */
+    private static final int EXPORT_SECONDS = 10;
+
+    private static final int LONGEST_RANGE_SECONDS = 3600;
+
+    @Parameters(paramLabel = "COMMAND", arity = "0..*", description = "the server's, after --")
+    private List<String> command = List.of();
+
+    @Option(
+            names = "--running",
+            arity = "2",
+            paramLabel = "URL",
+            description =
+                    "instead of a command: the API and the OTLP/HTTP address of an empty"
+                        + " installation")
+    private List<URI> running = List.of();
+
+    @Option(names = "--rate", description = "spans a second")
+    private int rate = 55_000;
+
+    @Option(
+            names = "--minutes",
+            split = ",",
+            description =
+                    "when to ask, ascending; each time about all spans so far, or the last hour's")
+    private List<Integer> minutes = List.of(15);
+
+    @Option(names = "--folder", description = "keeps the bucket and the server's log")
+    private Optional<Path> kept = Optional.empty();
+
+    private volatile boolean sending = true;
+    private int faults;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
+        if (command.isEmpty() == running.isEmpty()) {
+            throw new IOException("expected either a server's command after --, or --running");
+        }
+        if (command.isEmpty()) {
+            try (ServerApi api = new ServerApi(running.get(0), running.get(1))) {
+                run(api, () -> Double.NaN);
+            }
+        } else {
+            runServer();
+        }
+        return faults == 0 ? 0 : 1;
+    }
+
+    private void runServer() throws IOException, InterruptedException, ExecutionException {
+        Path folder = kept.isPresent() ? kept.get() : Files.createTempDirectory("live");
+        Path blocks = folder.resolve("bucket");
+        try (SlowBucket bucket = new SlowBucket(blocks, Duration.ofMillis(20));
+                ServerSetup setup =
+                        ServerSetup.inBucket(
+                                command, folder.resolve("server"), bucket, IngestCost.SETTINGS);
+                MeasuredServer server = setup.start()) {
+            run(setup.api(), server::cpuSeconds);
+            System.out.printf("peak resident memory %d MiB%n", server.peakMegabytes());
+            server.stop();
+        }
+        if (kept.isEmpty()) {
+            ServerSetup.delete(folder);
+        }
+    }
+
+    /** An incident precedes each investigation. */
+    private long incidentSeconds() {
+        return minutes.getFirst() * 60L / 3;
+    }
+
+    private void run(ServerApi api, DoubleSupplier cpuSeconds)
+            throws InterruptedException, ExecutionException {
+        long first =
+                Math.ceilDiv(Instant.now().getEpochSecond(), MarketQuestions.STEP)
+                        * MarketQuestions.STEP;
+        Marketplace market =
+                new Marketplace(
+                        first,
+                        rate,
+                        second ->
+                                minutes.stream()
+                                        .anyMatch(
+                                                end ->
+                                                        second < end * 60L
+                                                                && second
+                                                                        >= end * 60L
+                                                                                - incidentSeconds()));
+        Iterator<BusyFleet.Request> requests =
+                Stream.concat(
+                                Stream.generate(() -> market)
+                                        .takeWhile(_ -> sending)
+                                        .map(Marketplace::advance),
+                                Stream.of(market).map(Marketplace::finish))
+                        .flatMap(List::stream)
+                        .iterator();
+        FutureTask<FleetSender.Sent> sender =
+                new FutureTask<>(() -> FleetSender.send(api, requests));
+        Thread.ofPlatform().daemon().start(sender);
+        warmUp(api, market.truth(), first);
+        for (int minute : minutes) {
+            long end = first + minute * 60L;
+            long start = Math.max(first, end - LONGEST_RANGE_SECONDS);
+            long began = System.nanoTime();
+            double cpu = cpuSeconds.getAsDouble();
+            awaitExports(end);
+            double millions = rate * ((System.nanoTime() - began) / 1e15);
+            System.out.printf(
+                    "after %d minutes (%.1f CPU seconds a million spans while nobody asked), from"
+                        + " %d to %d:%n",
+                    minute, (cpuSeconds.getAsDouble() - cpu) / millions, start, end);
+            investigate(api, new MarketQuestions(market.truth(), start, end), cpuSeconds);
+        }
+        sending = false;
+        FleetSender.Sent sent = sender.get();
+        faults += sent.refusals() > 0 ? 1 : 0;
+        System.out.printf(
+                "%,d spans of %,d traces, %d refused requests, push p99 %d ms%n",
+                sent.spans(), market.traces(), sent.refusals(), sent.p99Millis());
+    }
+
+    /** Asks about a few seconds, which cover no block: the result cache keeps nothing of use. */
+    private static void warmUp(ServerApi api, MarketTruth truth, long first)
+            throws InterruptedException {
+        long end = first + 3 * MarketQuestions.STEP;
+        awaitExports(end);
+        for (MarketQuestions.Question question :
+                new MarketQuestions(truth, end - MarketQuestions.STEP, end)
+                        .all(MarketQuestions.STEP)) {
+            ask(api, question);
+        }
+    }
+
+    private static void awaitExports(long second) throws InterruptedException {
+        TimeUnit.MILLISECONDS.sleep((second + EXPORT_SECONDS) * 1000 - System.currentTimeMillis());
+    }
+
+    private void investigate(ServerApi api, MarketQuestions questions, DoubleSupplier cpuSeconds)
+            throws InterruptedException {
+        System.out.printf("%-32s      s    CPU%n", "");
+        List<Double> times = new ArrayList<>();
+        int right = 0;
+        for (MarketQuestions.Question question : questions.all(incidentSeconds())) {
+            double cpu = cpuSeconds.getAsDouble();
+            Outcome outcome = ask(api, question);
+            System.out.printf(
+                    "%-32s %6.2f %6.2f  %s%n",
+                    question.name(),
+                    outcome.seconds,
+                    cpuSeconds.getAsDouble() - cpu,
+                    outcome.fault.orElse("right"));
+            times.add(outcome.seconds);
+            right += outcome.fault.isEmpty() ? 1 : 0;
+        }
+        Collections.sort(times);
+        faults += times.size() - right;
+        System.out.printf(
+                "%d of %d answers right; median %.2f s, longest %.2f s%n",
+                right, times.size(), times.get(times.size() / 2), times.getLast());
+    }
+
+    private record Outcome(double seconds, Optional<String> fault) {}
+
+    private static Outcome ask(ServerApi api, MarketQuestions.Question question)
+            throws InterruptedException {
+        long began = System.nanoTime();
+        try {
+            JsonNode answer = api.query(DaysOfTraces.TENANT, question.uri());
+            double seconds = (System.nanoTime() - began) / 1e9;
+            question.check().accept(answer);
+            return new Outcome(seconds, Optional.empty());
+        } catch (IOException | MarketQuestions.WrongAnswerException e) {
+            return new Outcome(
+                    (System.nanoTime() - began) / 1e9, Optional.of(String.valueOf(e.getMessage())));
+        }
+    }
+}
