@@ -1,5 +1,6 @@
 package io.tempo.benchmarks;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -13,7 +14,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
 /** Sends the {@link BusyFleet}'s spans of now, each request when it is due. */
@@ -22,7 +22,14 @@ final class FleetSender {
     /** Enough that a server's pause delays requests, and not their sending. */
     private static final int CONNECTIONS = 100;
 
-    private FleetSender() {}
+    private final ServerApi api;
+    private final List<Long> millis = new ArrayList<>();
+    private long spans;
+    private long refusals;
+
+    FleetSender(ServerApi api) {
+        this.api = api;
+    }
 
     /**
      * What was sent.
@@ -42,43 +49,61 @@ final class FleetSender {
                         Instant.now(),
                         length,
                         interval);
-        return send(api, Stream.generate(fleet::next).takeWhile(Objects::nonNull).iterator());
+        FleetSender sender = new FleetSender(api);
+        sender.send(Stream.generate(fleet::next).takeWhile(Objects::nonNull).iterator());
+        return sender.takeSent();
     }
 
     /** Likewise, for any requests. */
-    static Sent send(ServerApi api, Iterator<BusyFleet.Request> requests)
+    void send(Iterator<BusyFleet.Request> requests)
             throws InterruptedException, ExecutionException {
         Semaphore connections = new Semaphore(CONNECTIONS);
-        LongAdder refusals = new LongAdder();
-        List<Future<Long>> pushes = new ArrayList<>();
-        long spans = 0;
+        List<Future<?>> pushes = new ArrayList<>();
         // Virtual threads could queue behind the bucket's, which is not the server's latency.
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             while (requests.hasNext()) {
                 BusyFleet.Request next = requests.next();
-                byte[] body = next.body();
-                spans += next.spans();
                 TimeUnit.MILLISECONDS.sleep(
                         next.dueNanos() / 1_000_000 - System.currentTimeMillis());
                 connections.acquire();
                 pushes.add(
                         threads.submit(
                                 () -> {
-                                    long began = System.nanoTime();
                                     try {
-                                        refusals.add(api.push(DaysOfTraces.TENANT, body, false));
+                                        push(next);
                                     } finally {
                                         connections.release();
                                     }
-                                    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+                                    return null;
                                 }));
             }
         }
-        List<Long> millis = new ArrayList<>();
-        for (Future<Long> push : pushes) {
-            millis.add(push.get());
+        for (Future<?> push : pushes) {
+            push.get();
         }
+    }
+
+    private void push(BusyFleet.Request request) throws IOException, InterruptedException {
+        long began = System.nanoTime();
+        int refused = api.push(DaysOfTraces.TENANT, request.body(), false);
+        synchronized (this) {
+            millis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
+            spans += request.spans();
+            refusals += refused;
+        }
+    }
+
+    /** What was acknowledged since the last call. For any thread. */
+    synchronized Sent takeSent() {
         Collections.sort(millis);
-        return new Sent(spans, refusals.sum(), millis.get(millis.size() * 99 / 100));
+        Sent sent =
+                new Sent(
+                        spans,
+                        refusals,
+                        millis.isEmpty() ? 0 : millis.get(millis.size() * 99 / 100));
+        millis.clear();
+        spans = 0;
+        refusals = 0;
+        return sent;
     }
 }

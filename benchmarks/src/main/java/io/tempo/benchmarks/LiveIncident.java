@@ -29,13 +29,15 @@ import java.util.stream.Stream;
         name = "live",
         description =
                 "Sends a marketplace's spans in real time, asks about them meanwhile, and checks"
-                    + " each answer. Exits with 1 if one is wrong or a request is refused.")
+                        + " each answer. Exits with 1 if one is wrong or a request is refused.")
 final class LiveIncident implements Callable<Integer> {
 
     /** Until then all pods have exported the spans of a moment. */
     private static final int EXPORT_SECONDS = 10;
 
-    private static final int LONGEST_RANGE_SECONDS = 3600;
+    private static final int QUARTER_SECONDS = 900;
+    private static final int HOUR_SECONDS = 3600;
+    private static final int REPORT_SECONDS = 300;
 
     @Parameters(paramLabel = "COMMAND", arity = "0..*", description = "the server's, after --")
     private List<String> command = List.of();
@@ -46,7 +48,7 @@ final class LiveIncident implements Callable<Integer> {
             paramLabel = "URL",
             description =
                     "instead of a command: the API and the OTLP/HTTP address of an empty"
-                        + " installation")
+                            + " installation")
     private List<URI> running = List.of();
 
     @Option(names = "--rate", description = "spans a second")
@@ -56,7 +58,7 @@ final class LiveIncident implements Callable<Integer> {
             names = "--minutes",
             split = ",",
             description =
-                    "when to ask, ascending; each time about all spans so far, or the last hour's")
+                    "when to ask about the last 15 minutes and, after an hour, about that too")
     private List<Integer> minutes = List.of(15);
 
     @Option(names = "--folder", description = "keeps the bucket and the server's log")
@@ -64,6 +66,7 @@ final class LiveIncident implements Callable<Integer> {
 
     private volatile boolean sending = true;
     private int faults;
+    private double reportedCpuSeconds;
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
@@ -72,6 +75,7 @@ final class LiveIncident implements Callable<Integer> {
         }
         if (command.isEmpty()) {
             try (ServerApi api = new ServerApi(running.get(0), running.get(1))) {
+                api.retryConnections();
                 run(api, () -> Double.NaN);
             }
         } else {
@@ -99,7 +103,7 @@ final class LiveIncident implements Callable<Integer> {
 
     /** An incident precedes each investigation. */
     private long incidentSeconds() {
-        return minutes.getFirst() * 60L / 3;
+        return Math.min(QUARTER_SECONDS, minutes.getFirst() * 60L) / 3;
     }
 
     private void run(ServerApi api, DoubleSupplier cpuSeconds)
@@ -127,29 +131,49 @@ final class LiveIncident implements Callable<Integer> {
                                 Stream.of(market).map(Marketplace::finish))
                         .flatMap(List::stream)
                         .iterator();
-        FutureTask<FleetSender.Sent> sender =
-                new FutureTask<>(() -> FleetSender.send(api, requests));
-        Thread.ofPlatform().daemon().start(sender);
+        FleetSender sender = new FleetSender(api);
+        FutureTask<Void> sent =
+                new FutureTask<>(
+                        () -> {
+                            sender.send(requests);
+                            return null;
+                        });
+        Thread.ofPlatform().daemon().start(sent);
         warmUp(api, market.truth(), first);
+        report("warm-up", sender, cpuSeconds);
         for (int minute : minutes) {
             long end = first + minute * 60L;
-            long start = Math.max(first, end - LONGEST_RANGE_SECONDS);
-            long began = System.nanoTime();
-            double cpu = cpuSeconds.getAsDouble();
-            awaitExports(end);
-            double millions = rate * ((System.nanoTime() - began) / 1e15);
-            System.out.printf(
-                    "after %d minutes (%.1f CPU seconds a million spans while nobody asked), from"
-                        + " %d to %d:%n",
-                    minute, (cpuSeconds.getAsDouble() - cpu) / millions, start, end);
-            investigate(api, new MarketQuestions(market.truth(), start, end), cpuSeconds);
+            for (long left = (end - Instant.now().getEpochSecond()) / REPORT_SECONDS;
+                    left >= 0;
+                    left--) {
+                awaitExports(end - left * REPORT_SECONDS);
+                report("until minute " + (minute - left * REPORT_SECONDS / 60), sender, cpuSeconds);
+            }
+            for (long seconds :
+                    end - first < HOUR_SECONDS
+                            ? List.of(QUARTER_SECONDS)
+                            : List.of(QUARTER_SECONDS, HOUR_SECONDS)) {
+                long start = Math.max(first, end - seconds);
+                System.out.printf(
+                        "the last %d minutes, from %d to %d:%n", (end - start) / 60, start, end);
+                investigate(api, new MarketQuestions(market.truth(), start, end), cpuSeconds);
+                report("during the questions", sender, cpuSeconds);
+            }
         }
         sending = false;
-        FleetSender.Sent sent = sender.get();
-        faults += sent.refusals() > 0 ? 1 : 0;
+        sent.get();
+        report("last exports", sender, cpuSeconds);
+        System.out.printf("%,d traces were sent%n", market.traces());
+    }
+
+    private void report(String period, FleetSender sender, DoubleSupplier cpuSeconds) {
+        FleetSender.Sent sent = sender.takeSent();
+        double cpu = cpuSeconds.getAsDouble();
         System.out.printf(
-                "%,d spans of %,d traces, %d refused requests, push p99 %d ms%n",
-                sent.spans(), market.traces(), sent.refusals(), sent.p99Millis());
+                "%s: %,d spans, %d refused requests, push p99 %d ms, %.0f CPU seconds%n",
+                period, sent.spans(), sent.refusals(), sent.p99Millis(), cpu - reportedCpuSeconds);
+        reportedCpuSeconds = cpu;
+        faults += sent.refusals() > 0 ? 1 : 0;
     }
 
     /** Asks about a few seconds, which cover no block: the result cache keeps nothing of use. */

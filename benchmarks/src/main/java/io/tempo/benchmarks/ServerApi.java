@@ -38,6 +38,7 @@ final class ServerApi implements AutoCloseable {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final URI api;
     private final URI otlp;
+    private volatile boolean retriesConnections;
 
     /**
      * @param api {@code http://localhost:3200}
@@ -46,6 +47,13 @@ final class ServerApi implements AutoCloseable {
     ServerApi(URI api, URI otlp) {
         this.api = api;
         this.otlp = otlp;
+    }
+
+    /**
+     * Lets pushes outlast a restart of the server; a broken connection then counts as a refusal.
+     */
+    void retryConnections() {
+        retriesConnections = true;
     }
 
     /** Whether the server accepts spans and queries. */
@@ -92,7 +100,16 @@ final class ServerApi implements AutoCloseable {
             post.header("Content-Encoding", "gzip");
         }
         for (int refusals = 0; ; refusals++) {
-            HttpResponse<byte[]> response = send(post.build());
+            HttpResponse<byte[]> response;
+            try {
+                response = send(post.build());
+            } catch (IOException restarting) {
+                if (refusals == MAX_TRIES || !retriesConnections) {
+                    throw restarting;
+                }
+                Thread.sleep(1_000);
+                continue;
+            }
             int status = response.statusCode();
             if (status == 200 && rejectedSpans(response.body()) == 0) {
                 return refusals;
