@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * The one list of JVM options, for {@code java -jar} and for the container image. An option of the
- * user replaces only the default of its own kind: {@code -Xmx2g} keeps the collector, the compiler
+ * user replaces only the default of its own kind: {@code -Xmx2g} keeps the compiler
  * settings and the start-up cache.
  *
  * @param given the user's options on the command line
@@ -58,11 +58,21 @@ record JvmOptions(List<String> given, List<String> inherited) {
                     "-XX:InlineSmallCode=1000",
                     "-XX:FreqInlineSize=100");
 
+    /**
+     * G1 takes memory from the system as the live data grows, and returns it when the server is idle.
+     * It also frees large columns without moving them, so its pauses do not grow with the heap.
+     */
+    private static final List<String> GROWING_HEAP =
+            List.of("-XX:+UseG1GC", "-XX:GCTimeRatio=9", "-XX:InitiatingHeapOccupancyPercent=70", "-XX:MaxTenuringThreshold=1", "-XX:G1PeriodicGCInterval=60000");
+
+    /** Up to this size the parallel collector is used, which needs less memory beside the heap. */
+    private static final long SMALL_HEAP_MEGABYTES = 1024;
+
     /** Enough for 100,000 spans a second; keeps the process below 1 GB of resident memory. */
     private static final long LEAST_HEAP_MEGABYTES = 640;
 
-    /** What queries need to keep a processor busy. */
-    private static final long MEGABYTES_PER_PROCESSOR = 256;
+    /** What ingest and queries need to keep a processor busy. */
+    private static final long MEGABYTES_PER_PROCESSOR = 768;
 
     /** A larger heap has no compressed references, and so no start-up cache. */
     private static final long MAX_HEAP_MEGABYTES = 30 << 10;
@@ -131,11 +141,18 @@ record JvmOptions(List<String> given, List<String> inherited) {
         if (!has(HEAP)) {
             options.add("-Xmx" + heap + "m");
         }
+        if (isServer(arguments) && heap > SMALL_HEAP_MEGABYTES && !has(COLLECTOR)) {
+            options.addAll(GROWING_HEAP.stream().filter(option -> !has(option.replaceAll("=.*", "=.*"))).toList());
+            if (!has("-Xm[sn].*|-XX:(Initial(HeapSize|RAM)|MinHeapSize).*")) {
+                options.add("-Xms32m");
+            }
+        } else {
         if ((isServer(arguments) || !has(HEAP)) && !brief && !has(REGION_COLLECTOR) && !has(GENERATIONS)) {
             options.addAll(generations(heap));
         }
         if (!has(COLLECTOR)) {
             options.add(brief ? "-XX:+UseSerialGC" : "-XX:+UseParallelGC");
+        }
         }
         if (!has(COMPILER)) {
             options.addAll(brief ? List.of("-XX:TieredStopAtLevel=1") : LATE_COMPILER);

@@ -24,17 +24,27 @@ final class JvmOptionsTest {
     void aServerGetsHeapCollectorAndCompiler() {
         assertThat(given().withDefaults(List.of()))
                 .anyMatch(option -> option.startsWith("-Xmx"))
-                .anyMatch(option -> option.startsWith("-Xmn"))
-                .contains(PARALLEL, LATE)
+                .contains(LATE)
                 .containsAll(JvmOptions.REQUIRED);
+    }
+
+    @Test
+    void aLargeHeapBeginsSmallAndGrowsWithTheNeed() {
+        assertThat(given("-Xmx2g").withDefaults(SERVER))
+                .contains("-XX:+UseG1GC", "-Xms32m")
+                .noneMatch(option -> option.startsWith("-Xmn"));
+        assertThat(given("-Xmx2g", "-Xms1g", "-XX:GCTimeRatio=19").withDefaults(SERVER))
+                .doesNotContain("-Xms32m", "-XX:GCTimeRatio=9");
+        assertThat(given("-Xmx640m").withDefaults(SERVER)).contains(PARALLEL);
     }
 
     @ParameterizedTest
     @CsvSource({
-        "2, 24000, 640",
+        "2, 24000, 1536",
+        "2, 2000, 640",
         "2, 1000, 500",
-        "8, 32000, 2048",
-        "16, 64000, 4096",
+        "8, 32000, 6144",
+        "16, 64000, 12288",
         "16, 8000, 2000",
         "256, 1000000, 30720"
     })
@@ -44,8 +54,8 @@ final class JvmOptionsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "-Xmx2g, -Xmn256m",
-        "-Xmx1g -Xmx4096M, -Xmn512m",
+        "-Xmx2g -XX:+UseParallelGC, -Xmn256m",
+        "-Xmx4g -Xmx640M, -Xmn80m",
         "-XX:MaxHeapSize=1073741824 -XX:+UseSerialGC, -Xmn128m",
         "-XX:MaxRAM=512m -XX:MaxRAMPercentage=60.0, -Xmn38m"
     })
@@ -58,7 +68,7 @@ final class JvmOptionsTest {
     void aHeapReplacesOnlyTheHeap(String heap) {
         JvmOptions options = given(heap);
         assertThat(options.withDefaults(SERVER))
-                .contains(PARALLEL, LATE)
+                .contains(LATE)
                 .noneMatch(option -> option.matches("-Xmx.*m"))
                 .endsWith(heap);
         assertThat(options.areBoundToThisJvm()).isFalse();
