@@ -6,6 +6,7 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
@@ -38,6 +39,9 @@ import java.util.concurrent.ConcurrentHashMap;
 final class SectionWriter {
 
     private static final Logger log = LoggerFactory.getLogger(SectionWriter.class);
+
+    /** Heap for making an index. It is fixed, so that all writers of a block make the same one. */
+    private static final long INDEX_BYTES = 32 << 20;
 
     /** Small blocks that are written at the same time. */
     private static final int SMALL_AT_A_TIME = 4;
@@ -107,6 +111,7 @@ final class SectionWriter {
         try (BlockWriter block = store.create(spec(id, spans, columns))) {
             block.add(new SortedTraces(columns, layout));
             meta = block.finish();
+            new IndexStore(store, 0).indexNewBlock(meta, INDEX_BYTES);
             // Whoever was slow may find that others were here, and that even compaction was.
             if (store.has(tenant, id, BlockStore.COMPACTED_META) || overtaken.hasFired()) {
                 return false;

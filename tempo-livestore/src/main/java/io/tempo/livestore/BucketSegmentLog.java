@@ -2,7 +2,6 @@ package io.tempo.livestore;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
-import io.tempo.core.ingest.LiveTraces;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.livestore.bucketlog.BucketLog;
@@ -17,8 +16,7 @@ import java.util.UUID;
  * A segment's share of the log in the bucket. It has the {@link SegmentRecord}s of a local log, and
  * finally a {@link #COMMIT}.
  *
- * <p>The live store's syncs do nothing here: the instance waits for the log before it acknowledges,
- * and the log's order puts carried traces before the commit of their old segment.
+ * <p>The live store's syncs do nothing here: the instance waits for the log before it acknowledges.
  */
 record BucketSegmentLog(BucketLog log, TenantId tenant, UUID storedBlock) implements SegmentLog {
 
@@ -38,36 +36,18 @@ record BucketSegmentLog(BucketLog log, TenantId tenant, UUID storedBlock) implem
     }
 
     @Override
-    public long append(
-            SpanBatch batch,
-            int checksum,
-            LiveTraces.Admission admission,
-            TenantPolicy.Limits limits,
-            long nowMillis) {
+    public long append(SpanBatch batch, int[] spans, int maxAttributeBytes, long nowMillis) {
         append(
                 SegmentRecord.PUSHED,
-                SegmentRecord.pushedDetails(
-                        nowMillis,
-                        limits.maxAttributeBytes(),
-                        admission.refusedSpans,
-                        admission.refused),
-                request(batch));
+                SegmentRecord.pushedDetails(nowMillis, maxAttributeBytes),
+                SegmentRecord.pushedBody(batch, spans));
         return 0;
-    }
-
-    @Override
-    public void append(SegmentRecord.Carried from, SpanBatch batch, int checksum) {
-        append(SegmentRecord.CARRIED, from.details(), request(batch));
     }
 
     /** Writes the {@link #COMMIT}, and waits until it is durable. */
     void commit(BlockMeta meta) throws IOException {
         append(COMMIT, new byte[0], ByteBuffer.wrap(BlockMetaJson.write(meta)));
         log.syncNow();
-    }
-
-    private static ByteBuffer request(SpanBatch batch) {
-        return ByteBuffer.wrap(batch.body(), batch.requestOffset(), batch.wireBytes());
     }
 
     private void append(byte type, byte[] details, ByteBuffer body) {

@@ -16,14 +16,21 @@ final class HeadSize {
     private static final double USED_PART = 0.65;
 
     /** It begins with up to this fraction: more than it will use, as the mix of spans varies. */
-    private static final double ROOM_PART = 0.72;
+    private static final double ROOM_PART = 0.68;
 
-    /** It begins with at most this multiple of the previous head's size. */
-    private static final double GROWTH = 1.25;
+    /** It begins with at most this multiple of a full segment's size. */
+    private static final double GROWTH = 1.05;
+
+    /** It is cut when its traces are expected to fill this much of it; the rest is a margin. */
+    private static final double EXPECTED_FILL = 0.85;
+
+    /** It is never cut below this, since its traces may be smaller than the previous ones. */
+    private static final double LEAST_FILL = 0.2;
 
     private final long maxBlockBytes;
     private final long maxMemoryBytes;
     private double blockBytesPerWireByte = FIRST_GUESS;
+    private double fillPerTrace;
     private ColumnSizes next = ColumnSizes.SMALL;
 
     HeadSize(long maxBlockBytes, long maxMemoryBytes) {
@@ -31,25 +38,50 @@ final class HeadSize {
         this.maxMemoryBytes = maxMemoryBytes;
     }
 
-    boolean isFull(Segment head) {
-        return head.wireBytes() * blockBytesPerWireByte >= maxBlockBytes
-                || head.sizes().memoryBytes() >= maxMemoryBytes * USED_PART
-                || head.memoryBytes() >= maxMemoryBytes;
+    /** Whether a segment may take no more spans. */
+    boolean isFull(Segment segment) {
+        return fill(segment) >= 1 || segment.memoryBytes() >= maxMemoryBytes;
     }
 
-    /** Notes a head that was cut because it was full. */
+    /** Whether a head needs the rest of its room for the traces that it has. */
+    boolean hasEnoughTraces(Segment head) {
+        double fill = fill(head);
+        return fill >= LEAST_FILL
+                && Math.max(fill, fillPerTrace * head.columns().traceCount) >= EXPECTED_FILL;
+    }
+
+    private double fill(Segment segment) {
+        return Math.max(
+                segment.wireBytes() * blockBytesPerWireByte / maxBlockBytes,
+                segment.sizes().memoryBytes() / (maxMemoryBytes * USED_PART));
+    }
+
+    /** Notes the final size of a segment's traces. */
+    void closed(Segment segment) {
+        fillPerTrace = fill(segment) / Math.max(1, segment.columns().traceCount);
+    }
+
+    /** Notes a head that was cut for its size. */
     void filled(Segment head) {
         ColumnSizes used = head.sizes();
         next =
                 used.scaledTo(
-                        (long) Math.min(used.memoryBytes() * GROWTH, maxMemoryBytes * ROOM_PART));
+                        (long)
+                                Math.min(
+                                        used.memoryBytes() / Math.min(1, fill(head)) * GROWTH,
+                                        maxMemoryBytes * ROOM_PART));
+    }
+
+    /** Heap bytes that the next head will begin with. */
+    long nextRoomBytes() {
+        return next.memoryBytes();
     }
 
     /** The room for a new head; little if the memory may be needed by others. */
     ColumnSizes takeRoom(LiveMemory memory) {
         ColumnSizes room = next;
         next = ColumnSizes.SMALL;
-        return memory.isNearlyFullWith(room.memoryBytes()) ? ColumnSizes.SMALL : room;
+        return memory.isInReserveWith(room.memoryBytes()) ? ColumnSizes.SMALL : room;
     }
 
     /** Notes the size of the block that a segment has become. */

@@ -6,11 +6,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The finished blocks of a tenant: those that queries see, and those that were let go, whose files
@@ -59,6 +61,13 @@ final class HeldBlocks {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** A block whose files are still there. The caller holds the tenant's lock. */
+    Optional<LocalBlock> find(UUID id) {
+        return Stream.concat(held.stream(), letGo.stream())
+                .filter(block -> block.blockId().equals(id))
+                .findFirst();
     }
 
     /** The ids of the held blocks that were copied to object storage, as a new set. */

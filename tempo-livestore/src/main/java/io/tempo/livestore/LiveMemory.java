@@ -48,7 +48,7 @@ final class LiveMemory {
         overhead.addAndGet(bytes);
     }
 
-    /** Notes how much of the used memory is in heads, which only a cut can free. */
+    /** Notes how much of the used memory is in heads and draining segments. */
     void addToHeads(long bytes) {
         heads.addAndGet(bytes);
     }
@@ -64,7 +64,12 @@ final class LiveMemory {
 
     /** Whether only the last eighth is left, which the largest tenants may not take. */
     boolean isInReserve() {
-        return used() >= limit - limit / 8;
+        return isInReserveWith(0);
+    }
+
+    /** Whether that would be so with so many bytes more. */
+    boolean isInReserveWith(long more) {
+        return used() + more >= limit - limit / 8;
     }
 
     /** Whether heads leave too little room for the segments that are being written. */

@@ -3,11 +3,11 @@ package io.tempo.livestore;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanCopier;
 import io.tempo.core.columns.SpanTable;
-import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.RecentPart;
 
 import java.lang.ref.WeakReference;
 import java.util.Arrays;
@@ -19,41 +19,49 @@ import java.util.UUID;
  */
 final class LiveSnapshot implements LivePart {
 
+    private final LiveTenant tenant;
     private final UUID blockId;
 
     /** Null once this has expired. */
     private volatile SpanColumns held;
 
-    /** Traces that are in another segment now; shorter than the traces are many, or as long. */
-    private final boolean[] carried;
-
     private final int traceCount;
     private final int spanCount;
     private final long startNanos;
     private final long endNanos;
-    private WeakReference<SpanTable> table = new WeakReference<>(null);
-    private volatile WeakReference<TraceIndex> index = new WeakReference<>(null);
+    private Derived derived = new Derived();
+
+    /** What is computed from the columns; shared with the {@link #readable} copies. */
+    private static final class Derived {
+        WeakReference<SpanTable> table = new WeakReference<>(null);
+        volatile WeakReference<TraceIndex> index = new WeakReference<>(null);
+    }
 
     LiveSnapshot(
-            UUID blockId,
-            SpanColumns columns,
-            boolean[] carried,
-            int carriedTraces,
-            int carriedSpans,
-            long startNanos,
-            long endNanos) {
+            LiveTenant tenant, UUID blockId, SpanColumns columns, long startNanos, long endNanos) {
+        this.tenant = tenant;
         this.blockId = blockId;
         this.held = columns;
-        this.carried = carried;
-        this.traceCount = columns.traceCount - carriedTraces;
-        this.spanCount = columns.spanCount - carriedSpans;
+        this.traceCount = columns.traceCount;
+        this.spanCount = columns.spanCount;
         this.startNanos = startNanos;
         this.endNanos = endNanos;
     }
 
+    @Override
+    public RecentPart readable() {
+        SpanColumns columns = held;
+        if (columns == null) {
+            return tenant.part(blockId).map(RecentPart::readable).orElse(this);
+        }
+        LiveSnapshot copy = new LiveSnapshot(tenant, blockId, columns, startNanos, endNanos);
+        copy.derived = derived;
+        return copy;
+    }
+
     /** Whether this is what these arrays hold. */
-    boolean shows(SpanColumns otherColumns, boolean[] otherCarried) {
-        return held == otherColumns && carried == otherCarried;
+    boolean shows(SpanColumns otherColumns) {
+        return held == otherColumns;
     }
 
     /** Frees the columns, as soon as running scans of them have ended. */
@@ -100,48 +108,35 @@ final class LiveSnapshot implements LivePart {
     }
 
     @Override
-    public synchronized TraceTable table() {
+    public TraceTable table() {
         SpanColumns columns = columns();
-        SpanTable shared = table.get();
-        if (shared == null) {
-            shared = new SpanTable(columns, layout(columns));
-            table = new WeakReference<>(shared);
-        }
-        return shared;
-    }
-
-    private TraceLayout layout(SpanColumns columns) {
-        if (traceCount == columns.traceCount) {
-            return TraceLayout.of(columns);
-        }
-        int[] traces = new int[traceCount()];
-        int n = 0;
-        for (int t = 0; t < columns.traceCount; t++) {
-            if (!isCarried(t)) {
-                traces[n++] = t;
+        synchronized (derived) {
+            SpanTable shared = derived.table.get();
+            if (shared == null) {
+                shared = new SpanTable(columns);
+                derived.table = new WeakReference<>(shared);
             }
+            return shared;
         }
-        return TraceLayout.of(columns, traces);
     }
 
     @Override
     public boolean contains(TraceId id) {
         SpanColumns columns = columns();
         // Who asks this asks for many traces.
-        TraceIndex made = index.get();
+        TraceIndex made = derived.index.get();
         if (made == null) {
             made = new TraceIndex(columns);
-            index = new WeakReference<>(made);
+            derived.index = new WeakReference<>(made);
         }
-        int trace = made.find(id);
-        return trace >= 0 && !isCarried(trace);
+        return made.find(id) >= 0;
     }
 
     @Override
     public SpanColumns find(TraceId id) {
         SpanColumns columns = columns();
         int trace = trace(columns, id);
-        if (trace < 0 || isCarried(trace)) {
+        if (trace < 0) {
             return null;
         }
         int[] spans = new int[64];
@@ -159,7 +154,7 @@ final class LiveSnapshot implements LivePart {
     }
 
     private int trace(SpanColumns columns, TraceId id) {
-        TraceIndex made = index.get();
+        TraceIndex made = derived.index.get();
         if (made != null) {
             return made.find(id);
         }
@@ -171,9 +166,5 @@ final class LiveSnapshot implements LivePart {
             }
         }
         return -1;
-    }
-
-    private boolean isCarried(int trace) {
-        return trace < carried.length && carried[trace];
     }
 }

@@ -250,13 +250,13 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                 throw new IngestBackpressureException("out of memory", RETRY_LATER);
             }
         } while (pushed == null);
-        if (pushed.headCut()) {
+        if (pushed.closedAny()) {
             submitDue(live);
         }
         if (context.memory().areHeadsTooLarge()) {
             tenants.cutLargestHeads(this::submitDue);
         }
-        if (pushed.log() != null && settings.fsyncInterval().isZero()) {
+        if (settings.fsyncInterval().isZero()) {
             syncBeforeAcknowledging(live, pushed);
         }
         return pushed.result();
@@ -265,7 +265,9 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     private void syncBeforeAcknowledging(LiveTenant live, LiveTenant.Pushed pushed)
             throws IngestBackpressureException {
         try {
-            pushed.log().sync(pushed.position());
+            for (LiveTenant.Logged logged : pushed.logged()) {
+                logged.log().sync(logged.position());
+            }
         } catch (IOException e) {
             LOG.error("Cannot sync the write-ahead log, refusing the request: {}", e.getMessage());
             live.cut(CutReason.IMMEDIATE);
@@ -525,7 +527,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         submitDue();
     }
 
-    /** Cuts a tenant's head as if it were old, so that growing traces are carried over. */
+    /** Cuts a tenant's head as if it were old, so that growing traces stay whole. */
     void cutHead(TenantId id) {
         tenants.find(id)
                 .ifPresent(

@@ -18,8 +18,8 @@ import java.time.Duration;
  * @param fsyncInterval how long acknowledged data may wait to be forced to the disk; zero forces it
  *     before the acknowledgement
  * @param flushCheckPeriod from one sweep to the next
- * @param maxTraceIdle a trace without a new span for so long is not carried over
- * @param maxTraceLive nor is one whose first span is older
+ * @param maxTraceIdle a trace without a new span for so long does not keep a cut segment open
+ * @param maxTraceLive nor does one whose first span is older
  * @param maxBlockDuration age at which a head is cut
  * @param maxBlockBytes estimated size of the block at which a head is cut
  * @param maxLiveTracesBytes memory that the columns of one tenant may take; 0 for no limit
@@ -129,11 +129,14 @@ public record LiveStoreSettings(
         return Math.max(1_000, memoryLimitBytes / (1 << 10));
     }
 
-    /**
-     * Memory at which a head is cut, whatever its block would be: there must be room for the next.
-     */
+    /** Memory of a tenant's head and draining segments; the rest is for those being written. */
+    long maxOpenBytes() {
+        long most = memoryLimitBytes / 2;
+        return maxLiveTracesBytes > 0 ? Math.min(most, maxLiveTracesBytes / 2) : most;
+    }
+
+    /** Memory at which a segment is closed, whatever its block would be. Three stay open. */
     long maxHeadMemoryBytes() {
-        long most = memoryLimitBytes / 4;
-        return maxLiveTracesBytes > 0 ? Math.min(most, maxLiveTracesBytes / 4) : most;
+        return maxOpenBytes() / 9 * 4;
     }
 }

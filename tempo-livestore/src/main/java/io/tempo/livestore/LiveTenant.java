@@ -1,7 +1,6 @@
 package io.tempo.livestore;
 
 import io.tempo.core.block.DedicatedColumnChoice;
-import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.LiveTraces;
@@ -20,21 +19,23 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
- * The recent data of one tenant: a head segment, cut segments, local blocks. Thread-safe: one lock,
+ * The recent data of one tenant: a head, draining and closed segments, local blocks. Thread-safe: one lock,
  * held for the append of a request to log and columns, and for moments otherwise.
  */
 final class LiveTenant {
@@ -46,13 +47,21 @@ final class LiveTenant {
     /** Heap bytes of this object and its parts when they are empty, about. */
     private static final int FIXED_BYTES = 1200;
 
+    /** Bounds the look-ups for a span, and the open files, where segments are small. */
+    private static final int MAX_DRAINING = 8;
+
     private final LiveContext context;
     private final TenantId id;
     private final LiveStoreMetrics.OfTenant metrics;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition completionEnded = lock.newCondition();
     private final LiveTraces traces = new LiveTraces();
+    /** Cut segments that still take the spans of their traces, oldest first. */
+    private final List<Segment> draining = new ArrayList<>();
+
+    /** Cut segments that are closed. */
     private final List<Segment> cut = new ArrayList<>();
+
     private final HeldBlocks blocks = new HeldBlocks(lock);
     private final ArrivalLog arrivals = new ArrivalLog();
     private final DedicatedColumnChoice dedicatedColumns = new DedicatedColumnChoice();
@@ -111,7 +120,7 @@ final class LiveTenant {
         return memoryBytes;
     }
 
-    /** Of these, what the head has. */
+    /** Of these, what the head and the draining segments have. */
     long headMemoryBytes() {
         return headMemoryBytes;
     }
@@ -121,10 +130,12 @@ final class LiveTenant {
     /**
      * What {@link #push} has done.
      *
-     * @param log that it is in, to be synced up to {@code position}; null if nothing was stored
-     * @param headCut whether there is a new segment to be completed
+     * @param closedAny whether there is a new segment to be completed
      */
-    record Pushed(PushResult result, SegmentLog log, long position, boolean headCut) {}
+    record Pushed(PushResult result, List<Logged> logged, boolean closedAny) {}
+
+    /** A log with spans of a request, to be synced up to a position. */
+    record Logged(SegmentLog log, long position) {}
 
     /**
      * Waits while full segments queue up behind those that are being written. More spans would only
@@ -149,11 +160,16 @@ final class LiveTenant {
         }
     }
 
-    private boolean isAheadOfWriters() {
+    boolean isAheadOfWriters() {
         LiveStoreSettings settings = context.settings();
-        return completions > 0
-                && cut.size() > settings.completeBlockConcurrency()
-                && memoryBytes > settings.maxHeadMemoryBytes();
+        lock.lock();
+        try {
+            return completions > 0
+                    && cut.size() > settings.completeBlockConcurrency()
+                    && memoryBytes - headMemoryBytes > settings.maxHeadMemoryBytes();
+        } finally {
+            lock.unlock();
+        }
     }
 
     /**
@@ -163,7 +179,6 @@ final class LiveTenant {
      * @return null if this object was discarded in the meantime
      */
     Pushed push(SpanBatch batch, long now) throws IngestBackpressureException {
-        int checksum = source.checksum(batch);
         TenantPolicy.Limits limits = context.policy().limits(id);
         lock.lock();
         try {
@@ -183,16 +198,11 @@ final class LiveTenant {
             PushResult result =
                     admission.result(id, limits.maxBytesPerTrace(), limits.maxLiveTraces(), batch);
             SpanBatch stored = admission.marked(batch);
-            if (admission.refused == stored.spanCount()) {
-                return new Pushed(result, null, 0, false);
-            }
-            Segment segment;
-            long position;
+            int closedBefore = cut.size();
+            List<Logged> logged;
             try {
-                segment = head();
-                checksum = stored == batch ? checksum : source.checksum(stored);
-                position = segment.log.append(stored, checksum, admission, limits, now);
-            } catch (OutOfMemoryError e) {
+                logged = store(stored, admission, limits.maxAttributeBytes(), now);
+            } catch (RuntimeException | OutOfMemoryError e) {
                 traces.undo(batch); // the request comes again
                 throw e;
             } catch (IOException e) {
@@ -201,47 +211,55 @@ final class LiveTenant {
                 throw new IngestBackpressureException(
                         "the disk of the write-ahead log is full or failing", RETRY_LATER);
             }
-            arrivals.add(stored, moment());
-            boolean wasCut = append(segment, stored, admission, limits, now);
-            return new Pushed(result, segment.log, position, wasCut);
+            if (head != null && (headSize.hasEnoughTraces(head) || headSize.isFull(head))) {
+                headSize.filled(head);
+                cutHead(CutReason.MAX_BLOCK_BYTES);
+            }
+            closeDrained(now);
+            return new Pushed(result, logged, cut.size() > closedBefore);
         } finally {
             lock.unlock();
         }
     }
 
-    /** Gives whether the head was cut for it. */
-    private boolean append(
-            Segment segment,
-            SpanBatch batch,
-            LiveTraces.Admission admission,
-            TenantPolicy.Limits limits,
-            long now) {
-        try {
-            segment.append(
-                    batch,
-                    admission.refusedSpans,
-                    admission.refused,
-                    limits.maxAttributeBytes(),
-                    now,
-                    now);
-        } catch (RuntimeException | OutOfMemoryError e) {
-            // The columns take no more; what they have stays whole. The request is not
-            // acknowledged, and comes again: nothing of it is kept.
-            traces.undo(batch);
-            cutHead(CutReason.IMMEDIATE);
-            throw e;
+    /** Writes all logs first, so that a request that a disk refuses is in no columns. */
+    private List<Logged> store(
+            SpanBatch batch, LiveTraces.Admission admission, int maxAttributeBytes, long now)
+            throws IOException {
+        int[][] routes = SpanRoutes.of(batch, admission, draining);
+        Map<Segment, int[]> shares = new LinkedHashMap<>();
+        List<Logged> logged = new ArrayList<>();
+        for (int i = 0; i < routes.length; i++) {
+            if (routes[i].length > 0) {
+                Segment segment = i < draining.size() ? draining.get(i) : head();
+                long position = segment.log.append(batch, routes[i], maxAttributeBytes, now);
+                logged.add(new Logged(segment.log, position));
+                shares.put(segment, routes[i]);
+            }
         }
-        account(segment);
-        return cutIfFull(segment);
+        if (!shares.isEmpty()) {
+            arrivals.add(batch, moment());
+        }
+        shares.forEach((segment, spans) -> append(segment, batch, spans, maxAttributeBytes, now));
+        return logged;
     }
 
-    private boolean cutIfFull(Segment segment) {
-        boolean full = headSize.isFull(segment);
-        if (full) {
-            headSize.filled(segment);
-            cutHead(CutReason.MAX_BLOCK_BYTES);
+    private void append(
+            Segment segment, SpanBatch batch, int[] spans, int maxAttributeBytes, long now) {
+        int first = segment.columns().spanCount;
+        try {
+            segment.append(batch, spans, maxAttributeBytes, now, now);
+        } catch (RuntimeException | OutOfMemoryError e) {
+            // The columns take no more; what they have stays whole. The other segments stay open,
+            // and recognise their spans when the request comes again.
+            close(segment);
+            throw e;
         }
-        return full;
+        int continued =
+                segment.growing.add(
+                        segment.columns(), first, now, segment.cutMillis, context.settings());
+        context.metrics().tracesCarried.increment(continued);
+        account(segment);
     }
 
     private void checkMemory() throws IngestBackpressureException {
@@ -289,6 +307,9 @@ final class LiveTenant {
 
     private void accountHead() {
         long now = head == null ? 0 : head.accountedBytes;
+        for (Segment segment : draining) {
+            now += segment.accountedBytes;
+        }
         context.memory().addToHeads(now - headMemoryBytes);
         headMemoryBytes = now;
     }
@@ -316,6 +337,7 @@ final class LiveTenant {
             if (head != null && age.isDue(head, now)) {
                 cutHead(CutReason.MAX_BLOCK_DURATION);
             }
+            closeDrained(now.toEpochMilli());
             arrivals.trim(moment());
             accountOverhead(
                     FIXED_BYTES
@@ -344,13 +366,11 @@ final class LiveTenant {
         }
     }
 
-    /** The next spans are of this section. Nothing is carried over into it from those before. */
+    /** The next spans are of this section. No segment has spans of two sections. */
     void begin(SectionLog next) {
         lock.lock();
         try {
-            if (head != null) {
-                cutHead(CutReason.SECTION_END);
-            }
+            cut(CutReason.SECTION_END);
             source = next;
             traces.countAnew();
         } finally {
@@ -358,37 +378,78 @@ final class LiveTenant {
         }
     }
 
-    /** Cuts the head, whatever it has. */
+    /** Cuts the head, whatever it has. Unless that is for its age, closes all segments too. */
     void cut(CutReason reason) {
         lock.lock();
         try {
             if (head != null) {
                 cutHead(reason);
             }
+            if (reason == CutReason.MAX_BLOCK_DURATION) {
+                closeDrained(context.clock().millis());
+            } else {
+                openSegments().forEach(this::close);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Closes the oldest open segment, to free its memory. Its growing traces are split. */
+    void closeOldest() {
+        lock.lock();
+        try {
+            openSegments().stream().findFirst().ifPresent(this::close);
         } finally {
             lock.unlock();
         }
     }
 
     private void cutHead(CutReason reason) {
-        head.cutReason = reason;
-        head.cutAt = context.clock().instant();
-        cut.add(head);
+        head.cutMillis = head.lastArrivalMillis();
+        draining.add(head);
         head = null;
-        accountHead();
         context.metrics().cut(reason);
+    }
+
+    /** Closes the draining segments that are full, whose traces have ended, or that must yield. */
+    private void closeDrained(long nowMillis) {
+        long most = context.settings().maxOpenBytes();
+        for (Segment segment : List.copyOf(draining)) {
+            if (headSize.isFull(segment)
+                    || !segment.growing.anyAt(nowMillis)
+                    || draining.size() > MAX_DRAINING
+                    || headMemoryBytes + headSize.nextRoomBytes() > most) {
+                close(segment);
+            }
+        }
+    }
+
+    private void close(Segment segment) {
+        if (segment == head) {
+            cutHead(CutReason.IMMEDIATE);
+        }
+        draining.remove(segment);
+        cut.add(segment);
+        headSize.closed(segment);
+        accountHead();
+    }
+
+    /** The draining segments and the head, oldest first, as a new list. */
+    private List<Segment> openSegments() {
+        return Stream.concat(draining.stream(), Stream.ofNullable(head)).toList();
+    }
+
+    /** Likewise, after the closed ones. */
+    private List<Segment> segments() {
+        return Stream.concat(cut.stream(), openSegments().stream()).toList();
     }
 
     /** The logs of the head and of the segments that wait to become blocks. */
     List<SegmentLog> logs() {
         lock.lock();
         try {
-            List<SegmentLog> logs = new ArrayList<>();
-            if (head != null) {
-                logs.add(head.log);
-            }
-            cut.forEach(segment -> logs.add(segment.log));
-            return logs;
+            return segments().stream().map(segment -> segment.log).toList();
         } finally {
             lock.unlock();
         }
@@ -402,11 +463,7 @@ final class LiveTenant {
         lock.lock();
         try {
             Set<UUID> unstored = new HashSet<>();
-            List<Segment> segments = new ArrayList<>(cut);
-            if (head != null) {
-                segments.add(head);
-            }
-            for (Segment segment : segments) {
+            for (Segment segment : segments()) {
                 unstored.add(segment.blockId);
                 unstored.addAll(segment.carriedFrom);
             }
@@ -446,89 +503,6 @@ final class LiveTenant {
         }
     }
 
-    // ---- carrying over ----
-
-    /**
-     * The traces of a cut segment that are likely to get more spans: all live ones of a head that
-     * was cut for its age. Of one that was cut for its size only the very latest, or else a busy
-     * tenant's traces would be carried on and on. None where memory is nearly used up: they would
-     * keep it so.
-     */
-    int[] tracesToCarry(Segment segment) {
-        if (segment.cutReason == CutReason.IMMEDIATE
-                || segment.cutReason == CutReason.SECTION_END
-                || context.memory().isNearlyFull()) {
-            return new int[0];
-        }
-        LiveStoreSettings settings = context.settings();
-        long now = context.clock().millis();
-        long lastAfter = now - settings.maxTraceIdle().toMillis();
-        long firstAfter = now - settings.maxTraceLive().toMillis();
-        if (segment.cutReason == CutReason.MAX_BLOCK_BYTES) {
-            long age = Duration.between(segment.created, segment.cutAt).toMillis();
-            lastAfter = Math.max(lastAfter, segment.cutAt.toEpochMilli() - age / 32);
-        }
-        SpanColumns columns = segment.columns();
-        int[] chosen = new int[columns.traceCount];
-        int n = 0;
-        lock.lock();
-        try {
-            for (int t = 0; t < columns.traceCount; t++) {
-                long high = columns.traceIdHigh[t];
-                long low = columns.traceIdLow[t];
-                if (!segment.isCarried(t)
-                        && traces.lastMillis(high, low) > lastAfter
-                        && traces.activeSinceMillis(high, low) > firstAfter) {
-                    chosen[n++] = t;
-                }
-            }
-        } finally {
-            lock.unlock();
-        }
-        return Arrays.copyOf(chosen, n);
-    }
-
-    /**
-     * Moves traces from a cut segment to the head, in the log first. Nothing moves if the head is
-     * of another section by now, or the segment was let go.
-     *
-     * @param chosen ordinals in the cut segment, of which those from {@code from} to {@code to}
-     *     move
-     * @param batch all their spans
-     * @return the segment that they are in now; null if nothing moved
-     * @throws IOException if the log cannot be written; nothing has moved then
-     */
-    Segment carry(Segment from, int[] chosen, int start, int end, int spans, SpanBatch batch)
-            throws IOException {
-        int checksum = source.checksum(batch);
-        SegmentRecord.Carried record =
-                new SegmentRecord.Carried(
-                        from.blockId, from.firstArrivalMillis(), from.lastArrivalMillis());
-        lock.lock();
-        try {
-            if (!cut.contains(from) || !source.takesOverFrom(from.log)) {
-                return null;
-            }
-            Segment to = head();
-            to.log.append(record, batch, checksum);
-            to.carriedFrom.add(from.blockId);
-            to.append(
-                    batch,
-                    new int[0],
-                    0,
-                    0,
-                    record.firstArrivalMillis(),
-                    record.lastArrivalMillis());
-            from.carriedOver(chosen, start, end, spans);
-            account(to);
-            context.metrics().tracesCarried.increment(end - start);
-            cutIfFull(to);
-            return to;
-        } finally {
-            lock.unlock();
-        }
-    }
-
     // ---- blocks ----
 
     /**
@@ -558,7 +532,7 @@ final class LiveTenant {
         }
     }
 
-    /** A cut segment has become a block; or nothing, if all its traces were carried over. */
+    /** A cut segment has become a block; or nothing, if it has no spans. */
     void completed(Segment segment, LocalBlock block) {
         lock.lock();
         try {
@@ -605,12 +579,10 @@ final class LiveTenant {
     int letGo(Predicate<Section> sections, Instant now) {
         lock.lock();
         try {
-            if (head != null && head.log.section().filter(sections).isPresent()) {
-                release(head);
-                head = null;
-            }
-            for (Segment segment : List.copyOf(cut)) {
+            for (Segment segment : segments()) {
                 if (segment.log.section().filter(sections).isPresent()) {
+                    head = segment == head ? null : head;
+                    draining.remove(segment);
                     cut.remove(segment);
                     release(segment);
                 }
@@ -629,8 +601,7 @@ final class LiveTenant {
         lock.lock();
         try {
             discarded =
-                    head == null
-                            && cut.isEmpty()
+                    segments().isEmpty()
                             && completions == 0
                             && blocks.isEmpty()
                             && traces.isEmpty();
@@ -656,12 +627,9 @@ final class LiveTenant {
         lock.lock();
         try {
             List<RecentPart> parts = new ArrayList<>();
-            if (head != null && !head.isEmpty() && !stored.test(head.log.storedBlock())) {
-                parts.add(head.snapshot());
-            }
-            for (Segment segment : cut.reversed()) {
+            for (Segment segment : segments().reversed()) {
                 if (!segment.isEmpty() && !stored.test(segment.log.storedBlock())) {
-                    parts.add(segment.snapshot());
+                    parts.add(segment.snapshot(this));
                 }
             }
             List<LocalBlock> shown = blocks.show(stored);
@@ -684,6 +652,20 @@ final class LiveTenant {
             }
             views.add(view);
             return view;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** A segment as it is now, or its block; empty if neither is here any more. */
+    Optional<RecentPart> part(UUID blockId) {
+        lock.lock();
+        try {
+            return segments().stream()
+                    .filter(segment -> segment.blockId.equals(blockId))
+                    .findFirst()
+                    .<RecentPart>map(segment -> segment.snapshot(this))
+                    .or(() -> blocks.find(blockId).map(LocalBlock::part));
         } finally {
             lock.unlock();
         }

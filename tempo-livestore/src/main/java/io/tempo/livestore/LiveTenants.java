@@ -3,7 +3,6 @@ package io.tempo.livestore;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.recent.RecentView;
-import io.tempo.livestore.Segment.CutReason;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -77,7 +76,7 @@ final class LiveTenants {
     }
 
     /**
-     * Cuts the largest heads, a 32nd of the memory together: only cut segments become blocks and
+     * Closes the oldest open segments of the largest tenants: only closed segments become blocks and
      * free their memory. Does nothing while another thread does the same.
      *
      * @param whenCut is called with each tenant whose head was cut
@@ -98,7 +97,7 @@ final class LiveTenants {
                     break;
                 }
                 wanted -= head.bytes;
-                head.tenant.cut(CutReason.IMMEDIATE);
+                head.tenant.closeOldest();
                 whenCut.accept(head.tenant);
             }
         } finally {

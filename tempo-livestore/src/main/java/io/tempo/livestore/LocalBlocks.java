@@ -6,8 +6,8 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumnChoice;
 import io.tempo.core.block.SortedTraces;
-import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.DurableFiles;
@@ -49,6 +49,7 @@ final class LocalBlocks implements AutoCloseable {
     private final Path directory;
     private final Path damagedDirectory;
     private final BlockStore store;
+    private final IndexStore indexes;
 
     /** Makes the store of the files below a directory. */
     interface ObjectStores {
@@ -70,6 +71,7 @@ final class LocalBlocks implements AutoCloseable {
         this.damagedDirectory = settings.walPath().resolve("damaged");
         long cacheBytes = settings.localCacheBytes();
         this.store = new BlockStore(stores.open(directory), cacheBytes, cacheBytes, columns);
+        this.indexes = new IndexStore(store, 0);
     }
 
     /** What a folder below a tenant's is. */
@@ -97,14 +99,16 @@ final class LocalBlocks implements AutoCloseable {
     LocalBlock write(
             TenantId tenant,
             Segment segment,
-            SpanColumns columns,
-            TraceLayout layout,
             DedicatedColumnChoice choice,
+            boolean indexed,
             Instant now)
             throws IOException {
         try (BlockWriter block = store.create(spec(settings, policy, tenant, segment, choice))) {
-            block.add(new SortedTraces(columns, layout));
+            block.add(new SortedTraces(segment.columns(), TraceLayout.of(segment.columns())));
             BlockMeta meta = block.finish();
+            if (indexed) {
+                indexes.indexNewBlock(meta, settings.maxHeadMemoryBytes() / 2);
+            }
             block.publish();
             return new LocalBlock(store, meta, now, segment.log);
         } catch (IOException | RuntimeException | OutOfMemoryError e) {

@@ -1,12 +1,12 @@
 package io.tempo.livestore;
 
-import io.tempo.core.ingest.LiveTraces;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.livestore.wal.WalFile;
 import io.tempo.livestore.wal.WalWriter;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Set;
@@ -45,11 +45,6 @@ final class OwnLog implements SegmentLog {
             implements Source {
 
         @Override
-        public int checksum(SpanBatch batch) {
-            return WalWriter.checksum(batch.body(), batch.requestOffset(), batch.wireBytes());
-        }
-
-        @Override
         public SegmentLog begin(UUID blockId, Instant now) throws IOException {
             WalWriter writer = WalWriter.create(files, directory, blockId, tenant, now);
             return new OwnLog(blockId, writer.path(), writer, finished);
@@ -57,32 +52,17 @@ final class OwnLog implements SegmentLog {
     }
 
     @Override
-    public long append(
-            SpanBatch batch,
-            int checksum,
-            LiveTraces.Admission admission,
-            TenantPolicy.Limits limits,
-            long nowMillis)
+    public long append(SpanBatch batch, int[] spans, int maxAttributeBytes, long nowMillis)
             throws IOException {
-        byte[] details =
-                SegmentRecord.pushedDetails(
-                        nowMillis,
-                        limits.maxAttributeBytes(),
-                        admission.refusedSpans,
-                        admission.refused);
-        return append(SegmentRecord.PUSHED, details, batch, checksum);
-    }
-
-    @Override
-    public void append(SegmentRecord.Carried from, SpanBatch batch, int checksum)
-            throws IOException {
-        append(SegmentRecord.CARRIED, from.details(), batch, checksum);
-    }
-
-    private long append(byte type, byte[] details, SpanBatch batch, int checksum)
-            throws IOException {
+        ByteBuffer body = SegmentRecord.pushedBody(batch, spans);
+        int offset = body.arrayOffset() + body.position();
         return writer.append(
-                type, details, batch.body(), batch.requestOffset(), batch.wireBytes(), checksum);
+                SegmentRecord.PUSHED,
+                SegmentRecord.pushedDetails(nowMillis, maxAttributeBytes),
+                body.array(),
+                offset,
+                body.remaining(),
+                WalWriter.checksum(body.array(), offset, body.remaining()));
     }
 
     @Override

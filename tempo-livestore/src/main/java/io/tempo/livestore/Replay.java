@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /**
  * Reads the log that an earlier process left. First all files are looked through for traces that
@@ -143,8 +144,6 @@ final class Replay {
                         file.blockId(),
                         file.created(),
                         OwnLog.replayed(file.blockId(), file.path(), finished));
-        segment.cutReason = Segment.CutReason.IMMEDIATE;
-        segment.cutAt = file.created();
         segment.carriedFrom.addAll(file.carriedFrom());
         Set<TraceId> elsewhere = carriedOut.getOrDefault(file.blockId(), Set.of());
         try (WalReader reader = new WalReader(file.path(), file.name())) {
@@ -181,21 +180,19 @@ final class Replay {
             Segment segment, SegmentRecord parsed, SpanBatch batch, Set<TraceId> elsewhere) {
         switch (parsed) {
             case SegmentRecord.Pushed p -> {
-                int[] leftOut = leftOut(batch, p.refusedSpans(), elsewhere);
+                int[] spans = kept(batch, p.refusedSpans(), elsewhere);
                 segment.append(
                         batch,
-                        leftOut,
-                        leftOut.length,
+                        spans,
                         p.maxAttributeBytes(),
                         p.arrivalMillis(),
                         p.arrivalMillis());
             }
             case SegmentRecord.Carried c -> {
-                int[] leftOut = leftOut(batch, new int[0], elsewhere);
+                int[] spans = kept(batch, new int[0], elsewhere);
                 segment.append(
                         batch,
-                        leftOut,
-                        leftOut.length,
+                        spans,
                         0,
                         c.firstArrivalMillis(),
                         c.lastArrivalMillis());
@@ -203,18 +200,11 @@ final class Replay {
         }
     }
 
-    private static int[] leftOut(SpanBatch batch, int[] refused, Set<TraceId> elsewhere) {
-        if (elsewhere.isEmpty()) {
-            return refused;
-        }
-        int[] leftOut = new int[batch.spanCount()];
-        int n = 0;
-        for (int s = 0; s < batch.spanCount(); s++) {
-            if (Arrays.binarySearch(refused, s) >= 0 || elsewhere.contains(batch.traceId(s))) {
-                leftOut[n++] = s;
-            }
-        }
-        return Arrays.copyOf(leftOut, n);
+    private static int[] kept(SpanBatch batch, int[] refused, Set<TraceId> elsewhere) {
+        return IntStream.range(0, batch.spanCount())
+                .filter(span -> Arrays.binarySearch(refused, span) < 0)
+                .filter(span -> elsewhere.isEmpty() || !elsewhere.contains(batch.traceId(span)))
+                .toArray();
     }
 
     /** Null if the body is no request, which is then reported. */

@@ -1,6 +1,5 @@
 package io.tempo.livestore;
 
-import io.tempo.core.ingest.LiveTraces;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
@@ -40,12 +39,6 @@ record SectionLog(Section of, UUID storedBlock) implements SegmentLog, SegmentLo
         return this;
     }
 
-    /** A segment never extends past the end of its section. */
-    @Override
-    public boolean takesOverFrom(SegmentLog log) {
-        return equals(log);
-    }
-
     @Override
     public long largeTraceBytes(long mostBytes) {
         return mostBytes <= 0 ? Long.MAX_VALUE : mostBytes / LARGE_TRACE + 1;
@@ -54,15 +47,7 @@ record SectionLog(Section of, UUID storedBlock) implements SegmentLog, SegmentLo
     // ---- as the log of a segment ----
 
     @Override
-    public long append(
-            SpanBatch batch,
-            int checksum,
-            LiveTraces.Admission admission,
-            TenantPolicy.Limits limits,
-            long nowMillis) {
+    public long append(SpanBatch batch, int[] spans, int maxAttributeBytes, long nowMillis) {
         return 0;
     }
-
-    @Override
-    public void append(SegmentRecord.Carried from, SpanBatch batch, int checksum) {}
 }

@@ -17,8 +17,7 @@ import java.util.function.Predicate;
 
 /**
  * The spans of one partition of the span log, which is their write-ahead log: a live store without
- * one, and without a backend. Every part of it is of exactly one {@link Section}; traces are not
- * carried over from one section into the next.
+ * one, and without a backend. Every part of it is of exactly one {@link Section}.
  *
  * <p>One thread pushes and begins sections; everything else may come from any thread.
  */
@@ -98,7 +97,7 @@ public final class SectionStore implements AutoCloseable {
                 throw new IngestBackpressureException("out of memory", RETRY_SOON);
             }
         } while (pushed == null);
-        if (pushed.headCut()) {
+        if (pushed.closedAny()) {
             completer.submitDue(live);
         }
         return pushed.result();
@@ -120,9 +119,9 @@ public final class SectionStore implements AutoCloseable {
         return tenants.withLargestHead();
     }
 
-    /** Makes a block of a tenant's head. */
+    /** Makes a block of a tenant's oldest open segment. */
     void cutHead(LiveTenant tenant) {
-        tenant.cut(CutReason.IMMEDIATE);
+        tenant.closeOldest();
         completer.submitDue(tenant);
     }
 

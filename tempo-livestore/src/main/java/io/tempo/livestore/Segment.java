@@ -8,16 +8,16 @@ import io.tempo.core.otlp.SpanBatch;
 
 import java.lang.ref.WeakReference;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Locale;
 import java.util.Set;
 import java.util.UUID;
 
 /**
- * Spans that are going to be one block: first as the head that requests are appended to, then cut
- * and waiting to be written. Everything but the final fields is guarded by the tenant's lock,
- * except that the columns of a cut segment may be read by all.
+ * Spans that are going to be one block. As the head it takes all new traces. Once it is cut it
+ * drains: it takes only the spans of its own traces. Then it is closed, and waits to be written.
+ * Everything but the final fields is guarded by the tenant's lock, except that the columns of a
+ * closed segment may be read by all.
  */
 final class Segment {
 
@@ -47,19 +47,16 @@ final class Segment {
     /** Where the spans come from, and what keeps them safe. */
     final SegmentLog log;
 
-    /**
-     * Segments that traces were carried over from; this one's log is needed while they have theirs.
-     */
+    /** As {@link SegmentRecord.Carried}: this one's log is needed while those have theirs. */
     final Set<UUID> carriedFrom = new HashSet<>();
+
+    final GrowingTraces growing = new GrowingTraces();
 
     private final SpanColumnsBuilder builder;
     private OtlpColumnAppender appender;
     private int appenderLimit;
 
     private SpanColumns columns;
-    private boolean[] carried = {};
-    private int carriedTraces;
-    private int carriedSpans;
     private WeakReference<LiveSnapshot> lastSnapshot = new WeakReference<>(null);
 
     private long minStartNanos = Long.MAX_VALUE;
@@ -71,8 +68,8 @@ final class Segment {
     /** What the memory account was told. */
     long accountedBytes;
 
-    CutReason cutReason;
-    Instant cutAt;
+    /** The arrival of the last request before it was cut, in unix milliseconds. */
+    long cutMillis = Long.MAX_VALUE;
 
     /** When writing the block may be tried again, and how often it has failed. */
     final Retry retry = new Retry();
@@ -96,13 +93,11 @@ final class Segment {
      * Appends the spans of a request: all of them, or, if it fails, none that anybody sees. After a
      * failure nothing more must be appended.
      *
-     * @param leftOut ordinals of spans that are not appended, ascending; the first {@code
-     *     leftOutCount} count
+     * @param spans ordinals of the spans to append, ascending
      */
     void append(
             SpanBatch batch,
-            int[] leftOut,
-            int leftOutCount,
+            int[] spans,
             int maxAttributeBytes,
             long firstArrival,
             long lastArrival) {
@@ -111,10 +106,14 @@ final class Segment {
             appenderLimit = maxAttributeBytes;
         }
         int before = columns.spanCount;
-        appender.appendAllBut(batch, leftOut, leftOutCount);
+        appender.begin(batch);
+        for (int span : spans) {
+            appender.append(span);
+        }
+        appender.end();
         columns = builder.columns();
         noteTimes(before);
-        wireBytes += batch.wireBytes();
+        wireBytes += (long) batch.wireBytes() * spans.length / Math.max(1, batch.spanCount());
         firstArrivalMillis = Math.min(firstArrivalMillis, firstArrival);
         lastArrivalMillis = Math.max(lastArrivalMillis, lastArrival);
     }
@@ -131,18 +130,17 @@ final class Segment {
         maxEndNanos = Math.max(max, min);
     }
 
-    /** All spans, also those that were carried over to another segment. */
     SpanColumns columns() {
         return columns;
     }
 
     boolean isEmpty() {
-        return columns.spanCount == carriedSpans;
+        return columns.spanCount == 0;
     }
 
     /** Heap bytes held, about. */
     long memoryBytes() {
-        return FIXED_BYTES + builder.memoryBytes();
+        return FIXED_BYTES + builder.memoryBytes() + growing.memoryBytes();
     }
 
     /** Whether it has so few spans that a block of them is mostly overhead. */
@@ -168,47 +166,15 @@ final class Segment {
         return lastArrivalMillis;
     }
 
-    /** Whether a trace has been carried over to another segment. */
-    boolean isCarried(int trace) {
-        return trace < carried.length && carried[trace];
-    }
-
-    /** Traces have been carried over to another segment, with all their spans here. */
-    void carriedOver(int[] traces, int from, int to, int spans) {
-        boolean[] now = Arrays.copyOf(carried, columns.traceCount);
-        for (int i = from; i < to; i++) {
-            now[traces[i]] = true;
-        }
-        carried = now;
-        carriedTraces += to - from;
-        carriedSpans += spans;
-    }
-
-    /** The traces that are left, ascending by ordinal. */
-    int[] remainingTraces() {
-        int[] traces = new int[columns.traceCount - carriedTraces];
-        int n = 0;
-        for (int t = 0; t < columns.traceCount; t++) {
-            if (!isCarried(t)) {
-                traces[n++] = t;
-            }
-        }
-        return traces;
+    boolean hasTrace(long idHigh, long idLow) {
+        return builder.hasTrace(idHigh, idLow);
     }
 
     /** What queries see now. Shared by all who ask until something changes. */
-    LiveSnapshot snapshot() {
+    LiveSnapshot snapshot(LiveTenant tenant) {
         LiveSnapshot last = lastSnapshot.get();
-        if (last == null || !last.shows(columns, carried)) {
-            last =
-                    new LiveSnapshot(
-                            blockId,
-                            columns,
-                            carried,
-                            carriedTraces,
-                            carriedSpans,
-                            minStartNanos,
-                            maxEndNanos);
+        if (last == null || !last.shows(columns)) {
+            last = new LiveSnapshot(tenant, blockId, columns, minStartNanos, maxEndNanos);
             lastSnapshot = new WeakReference<>(last);
         }
         return last;

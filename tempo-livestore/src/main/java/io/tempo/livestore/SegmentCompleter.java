@@ -1,33 +1,22 @@
 package io.tempo.livestore;
 
-import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.columns.TraceLayout;
-import io.tempo.core.otlp.OtlpException;
-import io.tempo.core.otlp.OtlpScanner;
-import io.tempo.core.otlp.SpanBatch;
-
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Turns cut segments into blocks: carries live traces over to the head, writes the block, puts it
- * in the segment's place, deletes the segment's log. Thread-safe; one segment is completed by one
- * thread.
+ * Turns closed segments into blocks: writes the block, puts it in the segment's place, deletes the
+ * segment's log. Thread-safe; one segment is completed by one thread.
  */
 final class SegmentCompleter {
 
     private static final Logger LOG = LoggerFactory.getLogger(SegmentCompleter.class);
-
-    /** Spans that move to the head under one hold of the tenant's lock. */
-    private static final int SPANS_PER_CARRY = 2000;
 
     /** What a block writer takes of the heap, about, relative to its segment. */
     private static final double WRITER_SHARE = 2.0 / 3;
@@ -150,86 +139,20 @@ final class SegmentCompleter {
     /**
      * Completes a segment.
      *
-     * @return the block; null if all traces were carried over
+     * @return the block; null if the segment has no spans
      * @throws IOException if the block cannot be written; the segment stays as it is
      */
     private LocalBlock complete(LiveTenant tenant, Segment segment) throws IOException {
-        carry(tenant, segment);
         LocalBlock block = null;
         if (!segment.isEmpty()) {
-            SpanColumns columns = segment.columns();
-            TraceLayout layout = TraceLayout.of(columns, segment.remainingTraces());
-            block =
-                    blocks.write(
-                            tenant.id(),
-                            segment,
-                            columns,
-                            layout,
-                            tenant.dedicatedColumns(),
-                            context.clock().instant());
+            // Ingest comes first: the block then gets its index when it is merged.
+            boolean indexed = !context.memory().isInReserve() && !tenant.isAheadOfWriters();
+            Instant now = context.clock().instant();
+            block = blocks.write(tenant.id(), segment, tenant.dedicatedColumns(), indexed, now);
             context.metrics().completionSize.record(block.meta().size());
         }
         tenant.completed(segment, block);
         segment.log.finished(tenant, Set.copyOf(segment.carriedFrom));
         return block;
-    }
-
-    // ---- carrying over ----
-
-    private void carry(LiveTenant tenant, Segment segment) throws IOException {
-        int[] chosen = tenant.tracesToCarry(segment);
-        if (chosen.length == 0) {
-            return;
-        }
-        Set<SegmentLog> logs = new HashSet<>();
-        try {
-            move(tenant, segment, chosen, logs);
-        } catch (IOException e) {
-            LOG.warn(
-                    "Cannot move live traces from block {} to the next block: {}",
-                    segment.blockId,
-                    e.getMessage());
-        }
-        // What was carried must not be lost when this segment's log is deleted.
-        for (SegmentLog log : logs) {
-            log.sync();
-        }
-    }
-
-    private static void move(LiveTenant tenant, Segment segment, int[] chosen, Set<SegmentLog> logs)
-            throws IOException {
-        SpanColumns columns = segment.columns();
-        SpansByTrace spans = SpansByTrace.of(columns, chosen);
-        if (segment.cutReason == Segment.CutReason.MAX_BLOCK_BYTES
-                && spans.count(0, chosen.length) > columns.spanCount / 4) {
-            // They would fill the next head, and be copied again and again.
-            return;
-        }
-        for (int from = 0; from < chosen.length; ) {
-            int to = from + 1;
-            while (to < chosen.length && spans.count(from, to + 1) <= SPANS_PER_CARRY) {
-                to++;
-            }
-            int count = spans.count(from, to);
-            SpanBatch batch = encode(spans.encode(columns, from, to));
-            if (batch.spanCount() != count) {
-                throw new IOException(
-                        "expected %d spans, encoded %d".formatted(count, batch.spanCount()));
-            }
-            Segment target = tenant.carry(segment, chosen, from, to, count, batch);
-            if (target == null) {
-                return;
-            }
-            logs.add(target.log);
-            from = to;
-        }
-    }
-
-    private static SpanBatch encode(byte[] encoded) throws IOException {
-        try {
-            return OtlpScanner.scan(encoded);
-        } catch (OtlpException e) {
-            throw new IOException("encoded spans cannot be read back: " + e.getMessage(), e);
-        }
     }
 }

@@ -1,6 +1,5 @@
 package io.tempo.livestore;
 
-import io.tempo.core.ingest.LiveTraces;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.otlp.SpanBatch;
 
@@ -21,22 +20,12 @@ sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog, Segmen
     /** Gives the heads of one tenant their logs. Thread-safe. */
     sealed interface Source permits OwnLog.Files, SectionLog, BucketSegmentLog.Heads {
 
-        /** A request's checksum for the log. It is slow, so compute it outside locks. */
-        default int checksum(SpanBatch batch) {
-            return 0;
-        }
-
         /**
          * The log of a new head.
          *
          * @throws IOException if it cannot be written; nothing is left of it then
          */
         SegmentLog begin(UUID blockId, Instant now) throws IOException;
-
-        /** Whether traces may move from a segment with this log into the next head. */
-        default boolean takesOverFrom(SegmentLog log) {
-            return true;
-        }
 
         /**
          * The size in bytes from which an idle trace is remembered.
@@ -54,22 +43,14 @@ sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog, Segmen
     }
 
     /**
-     * Appends a request.
+     * Appends spans of a request.
      *
-     * @param checksum from {@link Source#checksum}
-     * @return where it ends, for {@link #sync(long)}
-     * @throws IOException if it cannot be written; nothing was appended then
+     * @param spans their ordinals, ascending
+     * @return where they end, for {@link #sync(long)}
+     * @throws IOException if they cannot be written; nothing was appended then
      */
-    long append(
-            SpanBatch batch,
-            int checksum,
-            LiveTraces.Admission admission,
-            TenantPolicy.Limits limits,
-            long nowMillis)
+    long append(SpanBatch batch, int[] spans, int maxAttributeBytes, long nowMillis)
             throws IOException;
-
-    /** Appends traces of another segment; else as {@link #append}. */
-    void append(SegmentRecord.Carried from, SpanBatch batch, int checksum) throws IOException;
 
     /** Returns when everything before a position is safe from a power cut. */
     default void sync(long position) throws IOException {}
@@ -81,7 +62,7 @@ sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog, Segmen
     default void close() throws IOException {}
 
     /**
-     * The segment is a block, or all its traces were carried over: the log is no longer needed.
+     * The segment is a block: the log is no longer needed.
      *
      * @param carriedFrom segments that traces were carried over from, which may still need it
      */
@@ -93,17 +74,7 @@ sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog, Segmen
     /** The sealed log of another incarnation, from which a takeover rebuilds a segment. */
     record Sealed(UUID storedBlock) implements SegmentLog {
         @Override
-        public long append(
-                SpanBatch batch,
-                int checksum,
-                LiveTraces.Admission admission,
-                TenantPolicy.Limits limits,
-                long nowMillis) {
-            throw new IllegalStateException("the log is sealed");
-        }
-
-        @Override
-        public void append(SegmentRecord.Carried from, SpanBatch batch, int checksum) {
+        public long append(SpanBatch batch, int[] spans, int maxAttributeBytes, long nowMillis) {
             throw new IllegalStateException("the log is sealed");
         }
     }

@@ -1,5 +1,7 @@
 package io.tempo.livestore;
 
+import io.tempo.core.otlp.SpanBatch;
+
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.UUID;
@@ -25,29 +27,20 @@ sealed interface SegmentRecord {
     record Pushed(long arrivalMillis, int maxAttributeBytes, int[] refusedSpans)
             implements SegmentRecord {}
 
-    /** Traces that were taken over from another segment. */
+    /** Traces that were taken over from another segment. Only versions up to 0.5 write these. */
     record Carried(UUID from, long firstArrivalMillis, long lastArrivalMillis)
-            implements SegmentRecord {
+            implements SegmentRecord {}
 
-        byte[] details() {
-            return ByteBuffer.allocate(32)
-                    .putLong(from.getMostSignificantBits())
-                    .putLong(from.getLeastSignificantBits())
-                    .putLong(firstArrivalMillis)
-                    .putLong(lastArrivalMillis)
-                    .array();
-        }
+    /** The details of a {@link Pushed} record that leaves out no span. */
+    static byte[] pushedDetails(long arrivalMillis, int maxAttributeBytes) {
+        return ByteBuffer.allocate(16).putLong(arrivalMillis).putInt(maxAttributeBytes).array();
     }
 
-    /** The details of a {@link Pushed} record, of which only some of the array is used. */
-    static byte[] pushedDetails(
-            long arrivalMillis, int maxAttributeBytes, int[] refusedSpans, int refused) {
-        ByteBuffer details = ByteBuffer.allocate(16 + 4 * refused);
-        details.putLong(arrivalMillis).putInt(maxAttributeBytes).putInt(refused);
-        for (int i = 0; i < refused; i++) {
-            details.putInt(refusedSpans[i]);
-        }
-        return details.array();
+    /** Its body: a request with the spans of these ascending ordinals. */
+    static ByteBuffer pushedBody(SpanBatch batch, int[] spans) {
+        return spans.length == batch.spanCount()
+                ? ByteBuffer.wrap(batch.body(), batch.requestOffset(), batch.wireBytes())
+                : ByteBuffer.wrap(batch.encode(spans));
     }
 
     /** Reads a record; null if its type is unknown or its details are not what they should be. */

@@ -49,7 +49,7 @@ final class View implements RecentView {
         return new View(List.of(), missing, moment, since -> none, view -> {});
     }
 
-    /** A block is begun, to which traces of the parts may be carried over. */
+    /** A block is begun, whose spans are newer than this view. */
     void begun(UUID block) {
         blockIds.add(block);
     }

@@ -4,8 +4,9 @@
  *
  * <p>The walk of a span: {@link io.tempo.livestore.LiveStore#push} appends the request to the
  * write-ahead log of the tenant's head segment and to its columns, under one lock, and returns: the
- * span is safe and found. A head that is old or large is cut; traces that still grow are carried
- * over into the next head (log first), so that they are not split over blocks without need. A cut
+ * span is safe and found. A head that is old or large is cut, and then drains: until its
+ * traces are idle, their spans still go to it and to its log, so that they lie in one block. When
+ * memory is short it is closed sooner. A closed
  * segment is written as a block on the local disk, under the id that it has had from the start;
  * then its log is deleted. The block is copied to object storage, stays here for a while, and is
  * let go.
@@ -19,9 +20,9 @@
  * <ul>
  *   <li>a block without {@code meta.json} was not finished: it is deleted, its log is replayed;
  *   <li>a finished block's log is deleted, the block is copied if it was not;
- *   <li>a trace that was carried from segment S into N is in the log of both. It is left out when S
- *       is replayed, because N's log says so. N's log is therefore not deleted before S is a block,
- *       and S becomes a block only when N's log has been forced to the disk.
+ *   <li>in logs of versions up to 0.5, a trace that was
+ *       carried from segment S into N is in the log of both. It is left out when S
+ *       is replayed, because N's log says so. N's log is therefore not deleted before S is a block.
  * </ul>
  *
  * <p>Memory: {@code LiveMemory} counts segments and all else that grows with tenants or local

@@ -7,11 +7,13 @@ import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.load.LoadShape;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
+import io.tempo.core.otlp.SpanBatch;
 
 import org.junit.jupiter.api.Test;
 
 import java.time.Instant;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 class HeadSizeTest {
 
@@ -30,7 +32,8 @@ class HeadSizeTest {
     private void fill(Segment head) throws OtlpException {
         while (!size.isFull(head)) {
             byte[] request = load.request(requests++, 1_767_225_600_000_000_000L);
-            head.append(OtlpScanner.scan(request), new int[0], 0, 0, 0, 0);
+            SpanBatch batch = OtlpScanner.scan(request);
+            head.append(batch, IntStream.range(0, batch.spanCount()).toArray(), 0, 0, 0);
         }
         size.filled(head);
     }
@@ -58,7 +61,7 @@ class HeadSizeTest {
     @Test
     void noRoomIsTakenAheadWhereMemoryIsShort() throws OtlpException {
         fill(begin());
-        memory.add(3 * HEAD_BYTES - 1000);
+        memory.add(3 * HEAD_BYTES + HEAD_BYTES / 2 - 1000);
         assertThat(size.takeRoom(memory)).isEqualTo(ColumnSizes.SMALL);
     }
 }

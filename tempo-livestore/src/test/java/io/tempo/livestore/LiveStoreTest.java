@@ -6,9 +6,12 @@ import static io.tempo.livestore.LiveStoreKit.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.primitives.Bytes;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.load.LoadShape;
@@ -223,7 +226,7 @@ class LiveStoreTest {
     }
 
     @Test
-    void growingTracesAreCarriedOverSoThatTheyLieInOneBlock() throws Exception {
+    void aCutSegmentTakesTheSpansOfItsTracesUntilTheyAreIdle() throws Exception {
         kit.start();
         byte[] old = trace(1, 1, 5);
         kit.push(old);
@@ -231,47 +234,53 @@ class LiveStoreTest {
         byte[] young = trace(2, 100, 5);
         kit.push(young);
         kit.pass(Duration.ofSeconds(2));
-        assertThat(kit.parts())
-                .as("the young trace in the head, the old in a block")
-                .isEqualTo("LB");
-        assertEachOnce(kit.recent(), keys(old, young));
-        byte[] more = trace(2, 200, 5);
+        assertThat(kit.parts()).isEqualTo("L");
+
+        byte[] more = Bytes.concat(trace(2, 200, 5), trace(3, 300, 5));
         kit.push(more);
+        assertThat(kit.parts()).isEqualTo("LL");
         assertEachOnce(kit.recent(), keys(old, young, more));
         assertThat(kit.counter("tempo_live_store_traces_carried_total")).isEqualTo(1);
 
-        kit.pass(Duration.ofSeconds(30));
-        assertThat(kit.parts()).isEqualTo("BB");
+        kit.pass(Duration.ofSeconds(5));
+        assertThat(kit.parts()).isEqualTo("LB");
         assertEachOnce(kit.recent(), keys(old, young, more));
         try (RecentView view = kit.store.open(TENANT)) {
-            BlockPart newest = (BlockPart) view.parts().getFirst();
-            assertThat(newest.meta().totalObjects()).isEqualTo(1);
-            assertThat(newest.reader().findTrace(new TraceId(0x7777, 2)).spanCount).isEqualTo(10);
+            BlockPart block = (BlockPart) view.parts().getLast();
+            assertThat(block.meta().totalObjects()).isEqualTo(2);
+            assertThat(block.reader().findTrace(new TraceId(0x7777, 2)).spanCount).isEqualTo(10);
         }
-        assertThat(walFiles()).isEmpty();
+        assertThat(walFiles()).hasSize(1);
     }
 
-    /** The last root names the trace. */
     @Test
-    void carryingOverKeepsTheOrderOfSeveralRoots() throws Exception {
+    void tracesStayWholeWhereBlocksFillFasterThanPodsExport() throws Exception {
+        long maxBlockBytes = 100_000;
+        kit.settings = kit.settings(maxBlockBytes, 64 << 20, 64 << 20);
         kit.start();
-        kit.push(trace(1, 1, 1));
-        kit.clock.advance(Duration.ofSeconds(28));
-        long span = 10;
-        for (String service : List.of("cart", "shop", "cart")) {
-            kit.push(Requests.trace(2, span++, 1, kit.clock.instant(), "", service));
+        Set<LiveStoreKit.SpanKey> sent = new HashSet<>();
+        int traces = 1_200;
+        for (int tick = 1; tick <= traces; tick++) {
+            // Each trace has a second part four seconds later.
+            byte[] request = trace(tick, tick * 1000, 80);
+            if (tick > 40) {
+                request = Bytes.concat(request, trace(tick - 40, tick * 1000 + 500, 20));
+            }
+            kit.push(request);
+            sent.addAll(keys(request));
+            kit.pass(Duration.ofMillis(100));
         }
-        kit.pass(Duration.ofSeconds(2));
+        kit.pass(Duration.ofMinutes(1));
 
-        assertThat(kit.counter("tempo_live_store_traces_carried_total")).isEqualTo(1);
-        try (RecentView view = kit.store.open(TENANT)) {
-            SpanColumns carried = ((LivePart) view.parts().getFirst()).find(new TraceId(0x7777, 2));
-            assertThat(carried.spanId).startsWith(10, 11, 12);
-        }
+        List<BlockMeta> blocks = kit.list.blocks(TENANT).live();
+        assertThat(blocks).hasSizeGreaterThan(20).allMatch(block -> block.size() < maxBlockBytes);
+        assertThat(blocks.stream().mapToLong(BlockMeta::totalObjects).sum())
+                .isLessThan(traces + traces / 10);
+        assertEachOnce(kit.everywhere(), sent);
     }
 
     @Test
-    void whatIsCarriedOverWhileTheStoreStopsIsStored() throws Exception {
+    void aDrainingSegmentIsStoredWhenTheStoreStops() throws Exception {
         AtomicBoolean failing = new AtomicBoolean();
         kit.walFiles =
                 path -> {
@@ -292,10 +301,9 @@ class LiveStoreTest {
 
         assertThat(kit.store.stop(LiveStoreKit.LONG)).isTrue();
 
-        assertThat(kit.counter("tempo_live_store_traces_carried_total")).isEqualTo(1);
         assertThat(kit.list.blocks(TENANT).live())
                 .extracting(BlockMeta::totalObjects)
-                .containsExactly(1L, 1L);
+                .containsExactly(2L);
         assertThat(walFiles()).isEmpty();
     }
 
@@ -307,7 +315,7 @@ class LiveStoreTest {
 
     /** As for a query that is held up between its view and the list of blocks. */
     @Test
-    void whatIsCarriedOverAfterAViewWasOpenedIsSeenOnce() throws Exception {
+    void whatIsStoredAfterAViewWasOpenedIsSeenOnce() throws Exception {
         kit.start();
         byte[] old = trace(1, 1, 5);
         kit.push(old);
@@ -317,7 +325,7 @@ class LiveStoreTest {
         try (RecentView view = kit.store.open(TENANT)) {
             kit.pass(Duration.ofSeconds(2));
             kit.pass(Duration.ofSeconds(30));
-            assertThat(kit.parts()).isEqualTo("BB");
+            assertThat(kit.parts()).isEqualTo("B");
             kit.pass(Duration.ofMinutes(21));
             assertThat(kit.parts()).isEmpty();
             assertEachOnce(kit.everywhere(view), keys(old, young));
@@ -326,7 +334,7 @@ class LiveStoreTest {
     }
 
     @Test
-    void aHeadOfGrowingTracesOnlyMakesNoBlock() throws Exception {
+    void aTraceThatWakesUpBeforeTheCutKeepsItsSegmentOpen() throws Exception {
         kit.start();
         kit.push(trace(1, 1, 1));
         kit.clock.advance(Duration.ofSeconds(29));
@@ -338,12 +346,14 @@ class LiveStoreTest {
         byte[] more = trace(2, 20, 5);
         kit.push(more);
         kit.pass(Duration.ofSeconds(1));
-        assertThat(kit.parts()).as("live for 30 s: cut all the same").isEqualTo("BB");
+        assertThat(kit.parts()).isEqualTo("LB");
+        kit.pass(Duration.ofSeconds(5));
+        assertThat(kit.parts()).isEqualTo("BB");
         assertEachOnce(kit.recent(), keys(first, more, Requests.trace(1, 1, 1, Instant.EPOCH)));
     }
 
     @Test
-    void aTraceThatNeverEndsIsNotCarriedFromHeadToHead() throws Exception {
+    void aTraceThatNeverEndsKeepsNoSegmentOpen() throws Exception {
         kit.start();
         Set<LiveStoreKit.SpanKey> sent = new HashSet<>();
         for (int second = 0; second < 130; second += 4) {
@@ -358,7 +368,7 @@ class LiveStoreTest {
     }
 
     @Test
-    void aTraceThatFillsAHeadIsNotCarriedOver() throws Exception {
+    void aTraceThatFillsASegmentClosesIt() throws Exception {
         kit.settings = kit.settings(50_000, 64 << 20, 64 << 20);
         kit.start();
         kit.push(trace(1, 1, 1));
@@ -367,6 +377,20 @@ class LiveStoreTest {
         kit.pass(Duration.ZERO);
         assertThat(kit.counter("tempo_live_store_traces_carried_total")).isZero();
         assertThat(kit.parts()).isEqualTo("B");
+    }
+
+    @Test
+    void aLargeBlockIsStoredWithItsIndex() throws Exception {
+        kit.settings = kit.settings(50 << 20, 0, 256 << 20);
+        kit.start();
+        LoadShape load = new LoadShape(1);
+        for (int request = 0; request < 60; request++) {
+            kit.push(load.request(request, kit.clock.millis() * 1_000_000));
+        }
+        kit.pass(Duration.ofMinutes(1));
+
+        BlockMeta block = kit.list.blocks(TENANT).live().getFirst();
+        assertThat(new IndexStore(kit.backend, 0).verifiedEarlyIndex(block)).as("%s", block).isPresent();
     }
 
     @Test

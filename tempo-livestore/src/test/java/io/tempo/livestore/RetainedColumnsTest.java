@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.memory.MemoryRefusedException;
+import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentView;
 
@@ -107,6 +108,8 @@ class RetainedColumnsTest {
             assertThatThrownBy(oldest::table)
                     .isInstanceOf(MemoryRefusedException.class)
                     .hasMessageContaining("ingest needed the memory");
+            assertThat(((BlockPart) oldest.readable()).reader().table(0).spanCount())
+                    .isEqualTo(SPANS);
             assertEachOnce(kit.everywhere(), keys(pushed.toArray(byte[][]::new)));
         } finally {
             views.forEach(RecentView::close);

@@ -54,7 +54,8 @@ final class WriterBacklogTest {
     private Segment fill(int segments) throws Exception {
         LoadShape shape = new LoadShape(1);
         for (int i = 0; tenant.cutSegments().size() < segments; i++) {
-            tenant.push(LiveStoreKit.batch(shape.request(i, 1_777_636_800_000_000_000L)), 0);
+            long now = i * 60_000L; // so that segments drain one by one
+            tenant.push(LiveStoreKit.batch(shape.request(i, 1_777_636_800_000_000_000L)), now);
         }
         return tenant.cutSegments().getFirst();
     }

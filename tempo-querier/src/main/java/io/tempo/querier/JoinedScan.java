@@ -7,17 +7,23 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.search.SearchRequest;
+import io.tempo.core.search.TraceOrder;
 import io.tempo.core.split.JoinedTable;
 import io.tempo.core.split.TraceBatches;
 import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.TableVisitor;
 import io.tempo.querier.job.Task;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntPredicate;
 
 /** Gives the batches of a job's split traces to its visitor. For one thread. */
 final class JoinedScan implements TraceBatches.Visitor {
+    /** A search begins with its limit of traces if these are at most one in so many of a batch. */
+    private static final int FIRST_PART = 8;
+
     private final Task.OfTables<?> task;
     private final TableVisitor<?> visitor;
     private final JobResources job;
@@ -65,6 +71,25 @@ final class JoinedScan implements TraceBatches.Visitor {
     @Override
     public void visit(JoinedTable all, long bytes) {
         job.begin(Purpose.SCAN, bytes);
+        if (task instanceof SearchTask search
+                && search.order() == TraceOrder.NEWEST
+                && all.traceCount() / FIRST_PART > search.limits().traces()) {
+            // The newest traces often fill the answer, and the pages of the others are never read.
+            long[] starts = all.numbers(NumberField.TRACE_START);
+            long least =
+                    Arrays.stream(starts, 0, all.traceCount())
+                            .sorted()
+                            .skip(all.traceCount() - search.limits().traces())
+                            .findFirst()
+                            .orElseThrow();
+            judge(all.where(trace -> starts[trace] >= least), new SearchStats());
+            judge(all.where(wanted(all).and(trace -> starts[trace] < least)), stats);
+        } else {
+            judge(all, stats);
+        }
+    }
+
+    private void judge(JoinedTable all, SearchStats stats) {
         JoinedTable traces = all;
         for (MatchingTraces filter : partFilters) {
             traces = traces.whereAnyPart(filter.columns(traces), filter::find);

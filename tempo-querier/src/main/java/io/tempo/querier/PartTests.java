@@ -4,6 +4,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.SearchTask;
@@ -42,12 +43,20 @@ final class PartTests {
      * The part filters that cost less than the query; a search for one word costs as much as for
      * all.
      */
-    static List<MatchingTraces> filtersOf(Task.OfTables<?> task) {
+    static List<Pipeline> pipelinesOf(Task.OfTables<?> task) {
         return task.partFilters().stream()
-                .map(MatchingTraces::of)
-                .filter(filter -> !filter.readsAllAttributes())
+                .filter(filter -> !MatchingTraces.of(filter).readsAllAttributes())
                 .limit(MAX_FILTERS)
                 .toList();
+    }
+
+    static List<MatchingTraces> filtersOf(Task.OfTables<?> task) {
+        return pipelinesOf(task).stream().map(MatchingTraces::of).toList();
+    }
+
+    /** Notes the traces that may pass the filter with that number. */
+    void addFilter(int filter, TraceTable table, BitSet passing) {
+        add(1 + filter, table, passing);
     }
 
     void addLiteral(TraceTable table, BitSet passing) {
@@ -56,7 +65,7 @@ final class PartTests {
 
     void addFilters(TraceTable table) {
         for (int i = 0; i < filters.size(); i++) {
-            add(1 + i, table, filters.get(i).find(table));
+            addFilter(i, table, filters.get(i).find(table));
         }
     }
 

@@ -17,9 +17,11 @@ import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceSubset;
 
 import java.time.Clock;
 import java.time.Duration;
@@ -27,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /** Does jobs on the partitions of the span log that this process has. Thread-safe. */
 public final class PartitionReader {
@@ -159,6 +162,11 @@ public final class PartitionReader {
         if (share < asked) {
             throw new SplitJobException(
                     "the partitions have about " + bytes + " bytes to scan", share);
+        }
+        if (task instanceof SeriesTask series && task.usesIndex() && job.subset().equals(TraceSubset.ALL)) {
+            Function<RecentPart, JobResult> scan =
+                    part -> TableRun.of(task, job.subset(), control, scheduler, run -> run.visit(part));
+            return scheduler.localSeries().of(series, wanted, control, scan);
         }
         Bounds window = new Bounds(task.startNanos(), task.endNanos());
         boolean joins =

@@ -14,6 +14,7 @@ import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.split.Place;
 import io.tempo.core.split.SplitFinder;
+import io.tempo.core.split.TraceBatches;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
@@ -35,9 +36,7 @@ final class PartsRun {
     private static final long MAX_BYTES = 8 << 20;
 
     /** Reserved for the ids of a place that are in memory at a time: of two row groups. */
-    private static final long PLACE_BYTES = 512 << 10;
-
-    private static final int MAX_RESERVED_PLACES = 64;
+    private static final long PLACE_BYTES = 2 << 20;
 
     private final long began = System.nanoTime();
     private final JobResources job;
@@ -53,11 +52,28 @@ final class PartsRun {
         return result(new Answer.Ids(split(places, task.targets(), maxParts), Optional.empty()));
     }
 
+    /** Tells which of the traces of each share its place has. */
+    JobResult findParts(List<TraceBatches.Share> shares) {
+        job.begin(Purpose.LOOKUP, PLACE_BYTES);
+        List<TraceIds> found = new ArrayList<>();
+        for (TraceBatches.Share share : shares) {
+            try {
+                found.add(share.place().among(share.traces()));
+            } catch (IOException | UncheckedIOException e) {
+                unreadable.add(e);
+                found.add(TraceIds.NONE);
+            }
+        }
+        return result(new Answer.Ids(found, Optional.empty()));
+    }
+
     /** The split traces of each place; see {@link SplitFinder#find}. */
     List<TraceIds> split(List<Place> places, int targets, long maxParts) {
         try {
-            job.begin(Purpose.LOOKUP, PLACE_BYTES * Math.min(places.size(), MAX_RESERVED_PLACES));
-            SplitFinder.Found found = SplitFinder.find(places, targets, maxParts, job::isCancelled);
+            job.begin(
+                    Purpose.SCAN, Math.min(PLACE_BYTES * places.size(), SplitFinder.MEMORY_BYTES));
+            SplitFinder.Found found =
+                    SplitFinder.find(places, targets, maxParts, job, job::isCancelled);
             found.failures().forEach(unreadable::add);
             if (found.isCut()) {
                 unreadable.add(Task.FindSplit.tooMany(maxParts));
@@ -118,7 +134,8 @@ final class PartsRun {
         TracesData.Builder all = TracesData.newBuilder();
         long spans = 0;
         long bytes = 0;
-        for (RecentPart part : parts.reversed()) {
+        for (RecentPart shown : parts.reversed()) {
+            RecentPart part = shown.readable();
             try {
                 List<TraceTable> tables = Place.of(part).parts(ids, job).orElseThrow();
                 spans += tables.stream().mapToLong(TraceTable::spanCount).sum();

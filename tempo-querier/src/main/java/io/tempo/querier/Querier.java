@@ -23,7 +23,7 @@ public final class Querier implements JobRunner {
     private final BlockStore store;
     private final JobRunner partitions;
     private final ScanScheduler scheduler;
-    private final FlatTables flatTables;
+    private final IndexStore indexes;
     private final boolean inBucket;
 
     /** A querier of a process that has all recent data itself. */
@@ -50,7 +50,7 @@ public final class Querier implements JobRunner {
             ScanScheduler scheduler,
             IndexStore indexes,
             boolean inBucket) {
-        this.flatTables = new FlatTables(indexes);
+        this.indexes = indexes;
         this.store = store;
         this.partitions = partitions;
         this.scheduler = scheduler;
@@ -86,8 +86,10 @@ public final class Querier implements JobRunner {
                             run -> visit(run, job.scope(), running));
             case Task.FindSplit task when job.scope() instanceof Scope.Shares all -> {
                 Unreadable unreadable = new Unreadable();
-                yield new PartsRun(running, unreadable)
-                        .findSplit(task, places(all, running, unreadable));
+                PartsRun run = new PartsRun(running, unreadable);
+                yield task.equals(Task.FindSplit.PARTS)
+                        ? run.findParts(shares(all, running, unreadable))
+                        : run.findSplit(task, places(all, running, unreadable));
             }
             case Task.OfParts<?> task ->
                     throw new IllegalArgumentException(task + " cannot be asked of blocks");
@@ -111,6 +113,13 @@ public final class Querier implements JobRunner {
         return all.shares().stream().map(share -> place(share, control, unreadable)).toList();
     }
 
+    private List<TraceBatches.Share> shares(
+            Scope.Shares all, JobControl control, Unreadable unreadable) {
+        return TraceBatches.shares(
+                places(all, control, unreadable),
+                all.shares().stream().map(PlaceShare::traces).toList());
+    }
+
     private Place place(PlaceShare share, JobControl control, Unreadable unreadable) {
         return switch (share.place()) {
             case Scope.Live live -> Place.of(live.part());
@@ -124,11 +133,7 @@ public final class Querier implements JobRunner {
 
     private void visit(TableRun run, Scope scope, JobControl control) {
         switch (scope) {
-            case Scope.Shares all ->
-                    run.join(
-                            TraceBatches.shares(
-                                    places(all, control, run.unreadable()),
-                                    all.shares().stream().map(PlaceShare::traces).toList()));
+            case Scope.Shares all -> run.join(shares(all, control, run.unreadable()));
             case Scope.Live live -> run.visit(live.part());
             case Scope.LocalBlock local -> run.visit(local);
             case Scope.StoredBlock stored -> visit(run, stored);
@@ -157,7 +162,7 @@ public final class Querier implements JobRunner {
             run.unreadable().add(e);
             return;
         }
-        run.visit(stored, block, flatTables);
+        run.visit(stored, block, BlockIndexReader.ofStored(indexes, stored.meta()));
     }
 
     private void visit(TraceRun run, Scope scope) {

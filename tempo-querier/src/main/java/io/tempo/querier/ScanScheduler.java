@@ -8,6 +8,7 @@ import io.tempo.core.memory.QueryAccount;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Task;
 
 import java.util.List;
@@ -35,6 +36,7 @@ public final class ScanScheduler {
     private final MemoryPool pool;
     private final Processors processors;
     private final DecodedTraces traces;
+    private final LocalSeries localSeries;
     private final long partBytes;
 
     /** Of queries of other processes, while they have jobs here. */
@@ -53,6 +55,7 @@ public final class ScanScheduler {
         this.processors = new Processors(processors);
         this.partBytes = partBytes;
         this.traces = new DecodedTraces(pool);
+        this.localSeries = new LocalSeries(pool);
     }
 
     /** A scheduler outside of a server: it has half of the heap, and any number of processors. */
@@ -69,6 +72,10 @@ public final class ScanScheduler {
 
     DecodedTraces traces() {
         return traces;
+    }
+
+    LocalSeries localSeries() {
+        return localSeries;
     }
 
     /**
@@ -101,11 +108,14 @@ public final class ScanScheduler {
 
     private JobResult run(
             QueryAccount query, JobControl control, Function<JobResources, JobResult> work) {
+        JobWork restarts = JobWork.NONE;
         while (true) {
             try (JobResources running = new JobResources(control, query, processors)) {
-                return work.apply(running);
+                JobResult result = work.apply(running);
+                return result.withWork(result.work().plus(restarts));
             } catch (MemoryRevokedException e) {
                 // The next attempt waits until the job that needed the memory has it.
+                restarts = restarts.ranAgain("another job needed the memory");
             } catch (CancellationException e) {
                 query.check();
                 throw e;

@@ -4,9 +4,8 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
-import io.tempo.core.index.file.IndexFile;
-import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.flat.FlatScan;
+import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.Purpose;
 import io.tempo.core.model.TraceId;
@@ -23,6 +22,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SampleRange;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.TableVisitor;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceSubset;
@@ -31,10 +31,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /** The tables of one job, one after the other. For one thread. */
@@ -48,14 +51,14 @@ final class TableRun {
     private final TraceSubset subset;
     private final PartTests partTests;
     private final Optional<LiteralSearch> literal;
-    private final Optional<FlatQuery> flatQuery;
+    private final ScanPlanner planner;
     private final TableVisitor<?> visitor;
     private final JobResources job;
     private final ScanScheduler scheduler;
     private final SearchStats stats = new SearchStats();
     private final Unreadable unreadable = new Unreadable();
+    private final Map<String, Integer> steps = new HashMap<>();
     private int tables;
-    private int flatTables;
 
     /** As {@link JobResult#starts}. */
     private Optional<Bounds> starts = Optional.empty();
@@ -66,7 +69,7 @@ final class TableRun {
         this.subset = subset;
         this.partTests = new PartTests(task, subset);
         this.literal = LiteralSearch.of(task.partFilters());
-        this.flatQuery = task.flatQuery().filter(_ -> subset.sample().isAll());
+        this.planner = new ScanPlanner(task, subset, job, partTests, stats);
         this.visitor = task.begin(job);
         visitor.skip(subset.without());
         this.job = job;
@@ -104,7 +107,7 @@ final class TableRun {
         if (isPast(part.endNanos())) {
             return;
         }
-        switch (part) {
+        switch (part.readable()) {
             case LivePart live ->
                     scanOrDivide(
                             _ -> sampled(live.table()), LIVE_SPAN_BYTES * live.spanCount(), false);
@@ -114,46 +117,75 @@ final class TableRun {
     }
 
     void visit(Scope.LocalBlock local) {
-        for (int g = local.fromRowGroup(); g < local.toRowGroup(); g++) {
-            int rowGroup = g;
-            scan(gate -> table(local.part().reader(), rowGroup, Stripes.ALL, gate));
+        BlockIndexReader index = BlockIndexReader.ofLocal(local.part());
+        Condition condition = task.usesIndex() ? task.condition() : Condition.ALWAYS;
+        try {
+            BlockReader block = local.part().reader();
+            for (int g = local.fromRowGroup(); g < local.toRowGroup(); g++) {
+                Optional<Stripes> stripes =
+                        condition.equals(Condition.ALWAYS)
+                                ? Optional.of(Stripes.ALL)
+                                : index.matching(g, condition);
+                if (stripes.isEmpty()) {
+                    steps.merge("excluded by the index", 1, Integer::sum);
+                    count(block.table(g));
+                } else {
+                    visit(block, g, task instanceof SearchTask ? stripes.get() : Stripes.ALL, index);
+                }
+            }
+        } catch (IOException e) {
+            unreadable.add(e);
         }
     }
 
-    void visit(Scope.StoredBlock stored, BlockReader block, FlatTables flat) {
-        Optional<IndexFile> index = flatQuery.flatMap(_ -> flat.indexOf(stored.meta()));
+    void visit(Scope.StoredBlock stored, BlockReader block, BlockIndexReader index) {
         // What a meta counts beyond the file's row groups is not there.
         int rowGroups = Math.min(stored.toRowGroup(), block.rowGroupCount());
-        for (int g = stored.fromRowGroup(); g < rowGroups && !visitor.isDone(); g++) {
-            int rowGroup = g;
-            if (index.isEmpty() || !scanFlat(flat, index.get(), block, rowGroup)) {
-                scan(gate -> table(block, rowGroup, stored.stripes(), gate));
-            }
+        for (int g = stored.fromRowGroup(); g < rowGroups; g++) {
+            visit(block, g, stored.stripes(), index);
         }
     }
 
-    /** Looks at the flat table of a row group; false if that cannot answer for it. */
-    private boolean scanFlat(FlatTables flat, IndexFile index, BlockReader block, int rowGroup) {
+    private void visit(BlockReader block, int rowGroup, Stripes stripes, BlockIndexReader index) {
+        if (stripes.areFew()) {
+            steps.merge("narrowed by needles", 1, Integer::sum);
+            scan(gate -> table(block, rowGroup, stripes, gate));
+        } else if (!visitor.isDone()) {
+            plan(block, rowGroup, index).ifPresent(this::scan);
+        }
+    }
+
+    /** Asks the planner, and reads the flat table if it says so. Returns what is left to scan. */
+    private Optional<Opener> plan(BlockReader block, int rowGroup, BlockIndexReader index) {
+        TraceTable table = block.table(rowGroup, job);
         try {
             job.begin(Purpose.FETCH, 0);
-            TraceTable table = block.table(rowGroup, job);
-            FlatScan scan =
-                    flat.open(flatQuery.orElseThrow(), index, rowGroup, table, job).orElse(null);
-            if (scan == null) {
-                return false;
+            ScanPlanner.Plan plan = planner.plan(index, rowGroup, table, visitor);
+            steps.merge(plan.step(), 1, Integer::sum);
+            switch (plan) {
+                case ScanPlanner.Flat(FlatScan scan, _) -> {
+                    scan.readAhead(task.startNanos(), task.endNanos());
+                    job.begin(Purpose.SCAN, scan.memoryBytes());
+                    scan.forEach(batch -> visitor.visit(batch, new SearchStats()));
+                    stats.add(table.traceCount(), scan.spans(), scan.bytesRead());
+                    count(table);
+                }
+                case ScanPlanner.Few(BitSet traces, _) when traces.isEmpty() -> count(table);
+                case ScanPlanner.Few(BitSet traces, _) -> {
+                    return Optional.of(
+                            gate -> table(block, rowGroup, traces::get, gate));
+                }
+                case ScanPlanner.Scan _ -> {
+                    return Optional.of(gate -> table(block, rowGroup, Stripes.ALL, gate));
+                }
             }
-            scan.readAhead(task.startNanos(), task.endNanos());
-            job.begin(Purpose.SCAN, scan.memoryBytes());
-            scan.forEach(batch -> visitor.visit(batch, new SearchStats()));
-            stats.add(table.traceCount(), scan.spans(), scan.bytesRead());
-            count(table);
-            flatTables++;
         } catch (UncheckedIOException e) {
             unreadable.add(e);
         } finally {
+            stats.add(0, 0, table.bytesRead());
             job.end();
         }
-        return true;
+        return Optional.empty();
     }
 
     /** The job's traces in some stripes of a row group; as {@link Opener}. */
@@ -164,13 +196,20 @@ final class TableRun {
         if (subset.sample().isAll()) {
             return from == to ? null : block.table(rowGroup, from, to, gate);
         }
-        gate.beforeRead((long) TraceId.BYTES * block.rows(rowGroup));
-        TraceIds ids = block.traceIds(rowGroup);
-        gate.afterRead();
-        int[] rows = subset.sample().rows(ids);
-        return select(
-                block.table(rowGroup, gate),
-                Arrays.stream(rows).filter(row -> row >= from && row < to));
+        return table(block, rowGroup, row -> row >= from && row < to, gate);
+    }
+
+    /** Likewise, in some rows. */
+    private TraceTable table(BlockReader block, int rowGroup, IntPredicate wanted, ReadGate gate)
+            throws IOException {
+        IntStream rows = IntStream.range(0, block.rows(rowGroup));
+        if (!subset.sample().isAll()) {
+            gate.beforeRead((long) TraceId.BYTES * block.rows(rowGroup));
+            TraceIds ids = block.traceIds(rowGroup);
+            gate.afterRead();
+            rows = Arrays.stream(subset.sample().rows(ids));
+        }
+        return select(block.table(rowGroup, gate), rows.filter(wanted));
     }
 
     private TraceTable sampled(TraceTable live) {
@@ -312,7 +351,7 @@ final class TableRun {
                         System.nanoTime() - began,
                         unreadable.problems(),
                         unreadable.gone())
-                        .withFlatTables(flatTables),
+                        .plusSteps(steps),
                 starts);
     }
 }

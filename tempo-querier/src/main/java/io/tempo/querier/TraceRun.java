@@ -108,7 +108,7 @@ final class TraceRun {
     }
 
     void visit(RecentPart part) {
-        switch (part) {
+        switch (part.readable()) {
             case LivePart live -> look((id, wanted) -> find(live, id, wanted));
             case BlockPart block -> visit(block.store(), block.meta());
         }

@@ -146,7 +146,7 @@ final class ScanSchedulerTest {
                             }));
         }
         for (Future<JobResult> job : jobs) {
-            assertThat(job.get()).isEqualTo(DONE);
+            assertThat(job.get().answer()).isEqualTo(DONE.answer());
         }
         assertThat(query.account.orElseThrow().peakBytes()).isBetween(40 * MIB, 80 * MIB);
     }

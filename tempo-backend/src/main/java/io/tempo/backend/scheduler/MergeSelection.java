@@ -4,6 +4,7 @@ import io.tempo.backend.scheduler.index.Compaction;
 import io.tempo.backend.scheduler.state.MergeLimits;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockVersion;
+import io.tempo.core.index.IndexStore;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -114,8 +115,14 @@ final class MergeSelection {
                         candidates,
                         BY_TIME,
                         limits,
-                        group -> group.level > 0 ? limits.maxInputs() : limits.minInputs())
+                        first -> waitsForMore(first) ? limits.maxInputs() : limits.minInputs())
                 : merges(candidates, ORDER, limits, _ -> limits.minInputs());
+    }
+
+    /** Each merge of these costs a new index too, and saves queries little. */
+    private static boolean waitsForMore(Candidate first) {
+        return first.group.level > 0
+                || (first.group.isActive() && IndexStore.isIndexedEarly(first.meta));
     }
 
     /**
@@ -139,7 +146,10 @@ final class MergeSelection {
         }
         int open = Math.clamp(OPEN_WINDOW_INPUTS, limits.minInputs(), limits.maxInputs());
         return merges(
-                candidates, ORDER, limits, group -> group.age == 0 ? open : limits.minInputs());
+                candidates,
+                ORDER,
+                limits,
+                first -> first.group.age == 0 ? open : limits.minInputs());
     }
 
     /**
@@ -203,14 +213,20 @@ final class MergeSelection {
             List<Candidate> candidates,
             Comparator<Candidate> order,
             MergeLimits limits,
-            ToIntFunction<Group> minInputs) {
+            ToIntFunction<Candidate> minInputs) {
         candidates.sort(order);
         List<List<BlockMeta>> merges = new ArrayList<>();
         int from = 0;
         while (from < candidates.size()) {
             int to = runEnd(candidates, from, limits);
-            if (to - from >= minInputs.applyAsInt(candidates.get(from).group)) {
-                merges.add(candidates.subList(from, to).stream().map(Candidate::meta).toList());
+            List<BlockMeta> inputs =
+                    candidates.subList(from, to).stream().map(Candidate::meta).toList();
+            boolean isEnough = limits.isEnough(inputs.stream().mapToLong(BlockMeta::size).sum());
+            if (inputs.size()
+                    >= (isEnough
+                            ? limits.minInputs()
+                            : minInputs.applyAsInt(candidates.get(from)))) {
+                merges.add(inputs);
             }
             from = to;
         }
@@ -252,6 +268,7 @@ final class MergeSelection {
         int to = from + 1;
         while (to < candidates.size()
                 && to - from < limits.maxInputs()
+                && (to - from < limits.minInputs() || !limits.isEnough(bytes))
                 && first.fits(candidates.get(to))) {
             traces += candidates.get(to).meta.totalObjects();
             bytes += candidates.get(to).meta.size();

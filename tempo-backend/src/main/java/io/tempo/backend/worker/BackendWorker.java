@@ -202,7 +202,12 @@ public final class BackendWorker implements AutoCloseable {
                 return new BlockJobResult.Returned();
             }
             memory.set(indexes ? indexer.heapBytes() : 0);
-            return indexes ? indexer.run(job, jobs) : rewriter.run(job);
+            BlockJobResult result = indexes ? indexer.run(job, jobs) : rewriter.run(job);
+            if (result instanceof BlockJobResult.Rewritten(BlockMeta block) && block != null) {
+                memory.set(indexer.heapBytes());
+                indexer.indexNewBlock(block);
+            }
+            return result;
         } finally {
             memory.set(0);
             synchronized (this) {

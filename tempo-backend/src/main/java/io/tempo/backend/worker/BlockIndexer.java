@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
@@ -108,9 +109,18 @@ public final class BlockIndexer {
 
     private IndexEntry write(BlockJob job, List<BlockMeta> blocks, BooleanSupplier cancelled)
             throws IOException {
-        return job.operation() instanceof BlockJob.IndexDay day
-                ? store.writeDayFile(job.tenant(), day.day(), blocks, memoryBytes, cancelled)
+        if (job.operation() instanceof BlockJob.IndexDay day) {
+            return store.writeDayFile(job.tenant(), day.day(), blocks, memoryBytes, cancelled);
+        }
+        Optional<IndexEntry> early = store.verifiedEarlyIndex(blocks.getFirst());
+        return early.isPresent()
+                ? early.get()
                 : store.writeBlockIndex(blocks.getFirst(), memoryBytes, cancelled);
+    }
+
+    /** Indexes the output of a merge before it replaces its inputs, which have indexes too. */
+    void indexNewBlock(BlockMeta block) {
+        store.indexNewBlock(block, memoryBytes);
     }
 
     /**

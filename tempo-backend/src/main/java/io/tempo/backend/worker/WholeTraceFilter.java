@@ -90,7 +90,7 @@ final class WholeTraceFilter implements DropFilter {
         List<Place> far = new ArrayList<>();
         others.forEach(other -> (Place.areNear(times, other.times()) ? near : far).add(other));
         SplitFinder.Found found =
-                SplitFinder.find(near, inputs.size(), Long.MAX_VALUE, interrupted);
+                SplitFinder.find(near, inputs.size(), Long.MAX_VALUE, ReadGate.OPEN, interrupted);
         if (!found.failures().isEmpty()) {
             Exception first = found.failures().getFirst();
             throw new IOException(
@@ -103,9 +103,7 @@ final class WholeTraceFilter implements DropFilter {
         for (var lookups = chains.next(); !lookups.isEmpty(); lookups = chains.next()) {
             for (var lookup : lookups.entrySet()) {
                 Place place = lookup.getKey();
-                for (int run = 0; run < place.runs(); run++) {
-                    chains.add(place, place.ids(run).filter(lookup.getValue()::contains));
-                }
+                chains.add(place, place.among(lookup.getValue()));
             }
         }
         return chains.parts().entrySet().stream()
@@ -153,7 +151,7 @@ final class WholeTraceFilter implements DropFilter {
             if (verdict.isEmpty()) {
                 LOG.warn(
                         "keeping trace {} as long as its blocks: a retention rule needs all its"
-                            + " spans, which take more than {} MiB",
+                                + " spans, which take more than {} MiB",
                         trace.toHex(),
                         maxTraceBytes >> 20);
             } else if (verdict.get()) {

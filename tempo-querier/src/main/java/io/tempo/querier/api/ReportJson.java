@@ -9,6 +9,7 @@ import io.tempo.querier.frontend.index.IndexUse;
 import io.tempo.querier.job.JobWork;
 
 import java.util.List;
+import java.util.TreeMap;
 
 /** A report on a query as JSON: times in RFC 3339, durations in milliseconds, numbers as such. */
 final class ReportJson {
@@ -107,6 +108,9 @@ final class ReportJson {
 
     private static void work(ObjectNode node, JobWork work) {
         node.put("rowGroups", work.rowGroups());
+        if (!work.steps().isEmpty()) {
+            new TreeMap<>(work.steps()).forEach(node.putObject("steps")::put);
+        }
         if (work.flatTables() > 0) {
             node.put("flatTables", work.flatTables());
         }

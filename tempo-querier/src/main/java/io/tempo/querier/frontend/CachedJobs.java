@@ -1,5 +1,6 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.querier.job.CachedResult;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 

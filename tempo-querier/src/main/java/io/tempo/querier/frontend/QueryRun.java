@@ -52,6 +52,11 @@ import java.util.stream.IntStream;
  *   <li>it is too large for the partitions that share it: as several smaller jobs.
  * </ul>
  *
+ * <p>Work is also repeated elsewhere: by a querier whose job gave up its memory, by {@link
+ * QuerySession} after a block was deleted or a cached result fell short, by {@link
+ * io.tempo.querier.job.StoredSections}, and by {@link SearchRun}. Each is counted with {@link
+ * JobWork#ranAgain}.
+ *
  * <p>Any other failure ends the run. This object's lock guards the fields; the queue is only called
  * without it. Thread-safe; {@link #await} is for one thread.
  */
@@ -61,6 +66,8 @@ final class QueryRun implements JobQueue.Source {
 
     /** Without results, progress is reported this often: users see it, and proxies keep waiting. */
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final String DIVIDED = "the job was divided among its partitions";
 
     private final JobQueue queue;
     private final QueryContext query;
@@ -220,7 +227,7 @@ final class QueryRun implements JobQueue.Source {
             if (!gone.isEmpty()) {
                 endRun(new BlocksGoneException(gone));
             } else if (!result.work().unreadable().isEmpty() && number < plan.attempts()) {
-                repeat(number + 1);
+                repeat(number + 1, "data was unreadable");
             } else if (resultMemory.trySet(bytes) || results.isNext(position, job)) {
                 Reservation kept = account.reserve(Purpose.RESULT);
                 resultMemory.close();
@@ -228,7 +235,7 @@ final class QueryRun implements JobQueue.Source {
                 results.add(new ResultBuffer.Entry(position, job, () -> result, kept));
             } else {
                 retried++;
-                runAgain(List.of(job), number, Set.of());
+                runAgain(List.of(job), number, Set.of(), "there was no room for the result");
             }
         }
 
@@ -237,9 +244,9 @@ final class QueryRun implements JobQueue.Source {
             end(
                     () -> {
                         if (job().isSplittable() && cause instanceof SplitJobException split) {
-                            runAgain(job.split(split.partitionsPerJob()), number, Set.of());
+                            runAgain(job.split(split.partitionsPerJob()), number, Set.of(), DIVIDED);
                         } else if (job().isSplittable() && cause instanceof AnswerTooLargeException) {
-                            runAgain(job.split(1), number, Set.of());
+                            runAgain(job.split(1), number, Set.of(), DIVIDED);
                         } else {
                             endRun(cause);
                         }
@@ -251,7 +258,7 @@ final class QueryRun implements JobQueue.Source {
             end(
                     () -> {
                         if (number < plan.attempts()) {
-                            repeat(number + 1);
+                            repeat(number + 1, "the querier was lost");
                         } else {
                             endRun(new LostJobException(number, reason));
                         }
@@ -260,7 +267,7 @@ final class QueryRun implements JobQueue.Source {
 
         @Override
         public void returned() {
-            end(() -> repeat(number));
+            end(() -> repeat(number, "the querier returned the job"));
         }
 
         /** Takes the outcome, unless the run has stopped. */
@@ -276,12 +283,14 @@ final class QueryRun implements JobQueue.Source {
         }
 
         /** Partitions get a job each, so that none suffers from the trouble of another. */
-        private void repeat(int attempt) {
+        private void repeat(int attempt, String reason) {
             retried++;
-            runAgain(job.split(1), attempt, tried);
+            runAgain(job.split(1), attempt, tried, reason);
         }
 
-        private void runAgain(List<PlannedJob> parts, int attempt, Set<JobQueue.Connection> avoided) {
+        private void runAgain(
+                List<PlannedJob> parts, int attempt, Set<JobQueue.Connection> avoided, String reason) {
+            work = work.ranAgain(reason);
             jobs += parts.size() - 1;
             int following = position.following() + job.pieces();
             for (PlannedJob part : parts) {

@@ -132,7 +132,8 @@ final class QuerySession implements AutoCloseable {
     private void beginAnew(Set<UUID> gone) {
         closeSources();
         missing.clear();
-        ended = NOTHING;
+        ended = new QueryRun.Progress(0, 0, JobWork.NONE.plusSteps(ended.work().steps()));
+        ranAgain("a block was deleted");
         beginnings++;
         for (TenantId tenant : query.tenants()) {
             notDeleted.addAll(opener.lookFor(tenant, gone));
@@ -232,6 +233,7 @@ final class QuerySession implements AutoCloseable {
                 progressed);
         List<PlannedJob> again = cached.insufficient();
         if (!again.isEmpty()) {
+            ranAgain("a cached result had too few traces");
             run(
                     new QueryRun.Plan(
                             again, merger, _ -> Optional.empty(), concurrency, attempts, this::isIncomplete),
@@ -278,6 +280,11 @@ final class QuerySession implements AutoCloseable {
                 a.work().plus(b.work()).withUnreadable(List.copyOf(unreadable)));
     }
 
+    /** Notes for {@code explain} that work is repeated. */
+    void ranAgain(String reason) {
+        ended = plus(ended, new QueryRun.Progress(0, 0, JobWork.NONE.ranAgain(reason)));
+    }
+
     /** Notes something that the answer is without. */
     void lacks(String what) {
         missing.add(what);
@@ -319,16 +326,21 @@ final class QuerySession implements AutoCloseable {
                             + " bytes per query: ask for fewer traces, fewer"
                             + " spans of each, or fewer series");
         }
-        if (!answerMemory.trySet(bytes)) {
+        if (!answerMemory.awaitAnswer(bytes, query::check)) {
             throw MemoryRefusedException.overloaded(
                     "the answers of other queries use all memory that is available to this tenant");
         }
         held = bytes;
     }
 
+    /** The most memory for {@link #holdPlan}. */
+    long maxPlanBytes() {
+        return services.memory.maxSoleAnswerBytes() - services.memory.maxAnswerBytes();
+    }
+
     /** Says how much memory the lists of traces in the query's jobs take. */
     void holdPlan(long bytes) {
-        if (!planMemory.trySet(bytes)) {
+        if (!planMemory.awaitAnswer(bytes, query::check)) {
             throw MemoryRefusedException.overloaded("there is no memory for the ids of split traces");
         }
     }

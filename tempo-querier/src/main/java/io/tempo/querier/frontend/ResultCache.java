@@ -11,8 +11,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.recent.BlockPart;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.CacheMetrics;
+import io.tempo.querier.job.CachedResult;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlaceShare;
@@ -60,12 +62,14 @@ public final class ResultCache {
     private record Data(List<UUID> blocks, int fromRowGroup, int toRowGroup) {
 
         static Data of(Scope scope) {
+            if (scope instanceof Scope.LocalBlock(BlockPart part, int from, int to)) {
+                return new Data(List.of(part.blockId()), from, to);
+            }
             if (scope instanceof Scope.Shares all) {
                 return new Data(
-                        ids(
-                                all.shares().stream()
-                                        .flatMap(share -> share.stored().stream())
-                                        .toList()),
+                        all.shares().stream()
+                                .flatMap(share -> of(share.place()).blocks.stream())
+                                .toList(),
                         0,
                         0);
             }
@@ -194,8 +198,15 @@ public final class ResultCache {
                 && (job.task() instanceof Task.OfTables<?> task
                         ? task.usesIndex()
                         : job.task() instanceof Task.FindSplit)
-                && job.scope().isStored()
+                && isOfBlocks(job.scope())
                 && blocks.isCurrent(job.tenant());
+    }
+
+    /** A local block has the id and the content of its stored copy. */
+    private static boolean isOfBlocks(Scope scope) {
+        return scope instanceof Scope.Shares all
+                ? all.shares().stream().allMatch(share -> isOfBlocks(share.place()))
+                : scope instanceof Scope.LocalBlock || scope.isStored();
     }
 
     private void removeDeadBlocks(Set<TenantId> tenants) {

@@ -47,7 +47,7 @@ final class SearchRun {
     private final PartialAnswers<SearchAnswer> partial;
     private final WholeTraces wholeTraces;
     private final TraceOrder order;
-    private final boolean scansParts;
+    private boolean scansParts;
 
     /**
      * The answer, and those of the traces that the page lists as shown that come before its end.
@@ -100,6 +100,9 @@ final class SearchRun {
                 return finish(moment, isPaged);
             }
             position = Optional.of(positionOf(found.getLast()));
+            session.ranAgain("traces fell back or dropped out once they were whole");
+            // Behind a queue's backlog every match falls back, so each round would add few.
+            scansParts &= extra == 0;
         }
     }
 

@@ -1,6 +1,7 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.rollup.RollupQuery;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
@@ -10,8 +11,8 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SeriesTask;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Adds up the series of a metrics query, in order, since sums of floats depend on it. */
@@ -20,19 +21,10 @@ final class SeriesMerger implements Merger {
     /** Jobs to begin with; their results show how many fit in memory. */
     private static final int FIRST_JOBS = 32;
 
-    /**
-     * Rollups count the parts of split traces. Up to so many bytes of blocks are scanned instead.
-     */
-    private static final long MAX_SCANNED_BYTES = 4L << 30;
-
-    /** Likewise, for a query that allows an estimate. */
-    private static final long MAX_ESTIMATE_BYTES = 512 << 20;
-
     private final QuerySession session;
     private final SeriesTask task;
     private final int maxSeries;
     private final PartialSeries all;
-    private final List<String> warnings = new ArrayList<>();
 
     /** The answer has at most {@code maxSeries} series; 0 for no limit. */
     SeriesMerger(QuerySession session, SeriesTask task, int maxSeries) {
@@ -45,52 +37,54 @@ final class SeriesMerger implements Merger {
     /** Asks the rollups, and scans what they cannot answer. */
     MetricsAnswer answer(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
         BlockSelection selection = session.selector().open(session.blocks(), task);
+        Predicate<BlockMeta> answered = addRollups(selection);
+        selection.exclude(task.condition());
+        List<PlannedJob> scans =
+                session
+                        .newestFirst(
+                                task, selection, session.config().metrics().targetBytesPerJob())
+                        .stream()
+                        .filter(job -> job.job().scope().block().filter(answered).isEmpty())
+                        .map(job -> job.with(job.job().subset().within(task.subset())))
+                        .toList();
         session.run(
-                task.needsWholeTraces() ? wholeTraceJobs(selection) : scans(selection),
+                task.needsWholeTraces() ? withJoins(scans, answered) : scans,
                 this,
                 session.config().metrics().concurrentJobs(),
                 run -> partial.changed(() -> finish(firstIntervalAfter(run.completeFromNanos()))));
         return finish(0);
     }
 
-    /** The jobs for what the indexes leave. */
-    private List<PlannedJob> scans(BlockSelection selection) throws InterruptedException {
-        addRollups(selection);
-        selection.exclude(task.condition());
-        return session
-                .newestFirst(task, selection, session.config().metrics().targetBytesPerJob())
-                .stream()
-                .map(job -> job.with(job.job().subset().within(task.subset())))
-                .toList();
+    /** Adds what rollups can answer; tells the stored and local blocks for which they have. */
+    private Predicate<BlockMeta> addRollups(BlockSelection stored) throws InterruptedException {
+        if (!task.subset().isAll() || RollupQuery.of(task.plan()).isEmpty()) {
+            return _ -> false;
+        }
+        BlockSelection local =
+                session.selector()
+                        .openLocal(
+                                session.sources().stream()
+                                        .flatMap(each -> each.recent().stream())
+                                        .toList(),
+                                task);
+        RollupAnswers.add(task.plan(), stored, all);
+        RollupAnswers.add(task.plan(), local, all);
+        return block -> stored.isAnswered(block) || local.isAnswered(block);
     }
 
-    private void addRollups(BlockSelection selection) throws InterruptedException {
-        if (task.subset().isAll()) {
-            RollupAnswers.add(task.plan(), selection, all);
-        }
-    }
-
-    private List<PlannedJob> wholeTraceJobs(BlockSelection selection) throws InterruptedException {
-        long bytes =
-                session.blocks().stream()
-                        .filter(selection::isIndexed)
-                        .mapToLong(BlockMeta::size)
-                        .sum();
-        long limit = task.allowsEstimate() ? MAX_ESTIMATE_BYTES : MAX_SCANNED_BYTES;
-        if (bytes > limit) {
-            addRollups(selection);
-            if (selection.hasAnswers()) {
-                warnings.add(
-                        "in over %d MiB of blocks, traces that are split between blocks count part by part; a shorter time range is exact"
-                                .formatted(limit >> 20));
-            }
-        }
-        SplitTraces split = new SplitTraces(session, task, block -> !selection.isScanned(block));
+    /**
+     * The scans without split traces, and the jobs that join these. Rollups have counted their
+     * parts, so that is subtracted first.
+     */
+    private List<PlannedJob> withJoins(List<PlannedJob> scans, Predicate<BlockMeta> answered)
+            throws InterruptedException {
+        SplitTraces split = new SplitTraces(session, task);
         List<PlannedJob> ofAll = split.findAll();
         List<PlannedJob> joins = task.subset().isAll() ? ofAll : split.joins(_ -> task.subset());
-        selection.exclude(task.condition());
-        selection.withSplitTraces(split.blocks());
-        return Stream.concat(joins.stream(), scans(selection).stream().flatMap(split::without))
+        session.runInOrder(
+                split.partsIn(answered),
+                (_, result) -> all.subtract(task.answerOf(result).series()));
+        return Stream.concat(joins.stream(), scans.stream().flatMap(split::without))
                 .sorted(PlannedJob.NEWEST_FIRST)
                 .toList();
     }
@@ -121,7 +115,7 @@ final class SeriesMerger implements Merger {
                 shown,
                 fromInterval,
                 truncated,
-                Stream.concat(warnings.stream(), all.warnings().stream()).toList(),
+                all.warnings(),
                 session.work());
     }
 

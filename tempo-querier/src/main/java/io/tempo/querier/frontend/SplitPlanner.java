@@ -17,6 +17,7 @@ import io.tempo.querier.job.Task;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,9 @@ final class SplitPlanner {
     /** Each costs a round of index reads. */
     private static final int MAX_FILTERS = 3;
 
+    /** Asking the index of a place costs about this fraction (1/n) of comparing its ids. */
+    private static final int INDEX_ADVANTAGE = 32;
+
     private final QuerySession session;
     private final Task.OfTables<?> task;
     private final List<PlaceShare> places = new ArrayList<>();
@@ -49,16 +53,18 @@ final class SplitPlanner {
         this.task = task;
     }
 
-    /** The jobs, newest first; {@code ignored} blocks are in none. */
-    static List<PlannedJob> plan(
-            QuerySession session, Task.OfTables<?> task, Predicate<BlockMeta> ignored)
+    /** The jobs, newest first, and all places that their traces can reach. */
+    record Plan(List<PlannedJob> jobs, List<PlaceShare> places) {}
+
+    /** Plans without some blocks. */
+    static Plan plan(QuerySession session, Task.OfTables<?> task, Predicate<BlockMeta> ignored)
             throws InterruptedException {
         SplitPlanner planner = new SplitPlanner(session, task);
         planner.listPlaces();
         planner.places.removeIf(place -> place.stored().filter(ignored).isPresent());
         planner.addJobs(planner.targets(), PERIODS);
         planner.jobs.sort(PlannedJob.NEWEST_FIRST);
-        return planner.jobs;
+        return new Plan(planner.jobs, planner.places);
     }
 
     private void listPlaces() throws InterruptedException {
@@ -95,10 +101,13 @@ final class SplitPlanner {
         if (targets.isEmpty()) {
             return targets;
         }
-        Bounds times = PlaceShare.timesOf(targets);
+        Bounds times = reach(PlaceShare.timesOf(targets));
         places.removeIf(place -> !Place.areNear(place.times(), times));
         if (task instanceof SearchTask search && search.since() != 0) {
             return where(place -> place.stored().isEmpty());
+        }
+        if (places.size() > INDEX_ADVANTAGE * targets.size()) {
+            return targets;
         }
         List<BlockMeta> blocks = places.stream().flatMap(place -> place.stored().stream()).toList();
         for (Condition condition : conditions()) {
@@ -107,6 +116,21 @@ final class SplitPlanner {
             targets = left.size() < targets.size() ? left : targets;
         }
         return targets;
+    }
+
+    /** The times that a chain of parts can cover, if one of them is within some times. */
+    private Bounds reach(Bounds times) {
+        List<Bounds> all = places.stream().map(PlaceShare::times).toList();
+        Bounds reached = times;
+        for (Comparator<Bounds> outwards :
+                List.of(
+                        Comparator.comparingLong(Bounds::min),
+                        Comparator.comparingLong(Bounds::max).reversed())) {
+            for (Bounds next : all.stream().sorted(outwards).toList()) {
+                reached = Place.areNear(reached, next) ? reached.union(next) : reached;
+            }
+        }
+        return reached;
     }
 
     private List<Condition> conditions() {
@@ -171,7 +195,7 @@ final class SplitPlanner {
         if (compared.size() > 1) {
             jobs.add(
                     JoinPlanner.jobOn(
-                            new Task.FindSplit(targets.size(), SplitTraces.MAX_PARTS),
+                            new Task.FindSplit(targets.size(), SplitTraces.maxParts(session)),
                             List.copyOf(compared.values()),
                             times));
         }

@@ -1,5 +1,7 @@
 package io.tempo.querier.frontend;
 
+import com.google.common.primitives.Ints;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -24,6 +26,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -32,8 +36,6 @@ import java.util.stream.Stream;
  * the query's thread.
  */
 final class SplitTraces {
-    /** A query whose split traces have more parts is partial. */
-    static final int MAX_PARTS = 1_000_000;
 
     /** An id is in the scan of its place and in a job that joins it. */
     private static final long PART_BYTES = 2L * TraceId.BYTES;
@@ -41,11 +43,16 @@ final class SplitTraces {
     private final QuerySession session;
     private final Task.OfTables<?> task;
     private final Deque<PlannedJob> pending;
+    private final List<PlaceShare> reachable;
 
     /** The keys of the targets of pending jobs. */
     private final Set<Object> unknown = new HashSet<>();
 
     private final Map<Object, PlaceShare> found = new LinkedHashMap<>();
+
+    /** The keys of the places that were compared with all their neighbours. */
+    private final Set<Object> compared = new HashSet<>();
+
     private long parts;
 
     SplitTraces(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
@@ -57,7 +64,9 @@ final class SplitTraces {
             throws InterruptedException {
         this.session = session;
         this.task = task;
-        this.pending = new ArrayDeque<>(SplitPlanner.plan(session, task, ignored));
+        SplitPlanner.Plan plan = SplitPlanner.plan(session, task, ignored);
+        this.reachable = plan.places();
+        this.pending = new ArrayDeque<>(plan.jobs());
         pending.forEach(job -> targetsOf(job).forEach(unknown::add));
     }
 
@@ -69,6 +78,11 @@ final class SplitTraces {
         return placesOf(find).stream()
                 .limit(((Task.FindSplit) find.job().task()).targets())
                 .map(PlaceShare::key);
+    }
+
+    /** A query whose split traces have more parts is partial. */
+    static int maxParts(QuerySession session) {
+        return Ints.saturatedCast(session.maxPlanBytes() / PART_BYTES);
     }
 
     boolean isComplete() {
@@ -92,28 +106,51 @@ final class SplitTraces {
             targetsOf(job).forEach(unknown::remove);
             if (needed.test(job)) {
                 jobs.add(job);
+                targetsOf(job).forEach(compared::add);
             }
         }
         Map<Object, PlaceShare> fresh = new LinkedHashMap<>();
+        Map<Set<Object>, List<PlaceShare>> atEdges = new LinkedHashMap<>();
         session.runInOrder(
                 jobs,
-                (job, result) ->
-                        add(placesOf(job), ((Answer.Ids) result.answer()).byPlace(), fresh));
+                (job, result) -> {
+                    List<PlaceShare> places = placesOf(job);
+                    List<TraceIds> traces = ((Answer.Ids) result.answer()).byPlace();
+                    List<PlaceShare> shares =
+                            IntStream.range(0, traces.size())
+                                    .mapToObj(i -> places.get(i).with(traces.get(i)))
+                                    .filter(share -> !share.traces().isEmpty())
+                                    .toList();
+                    add(shares, fresh);
+                    shares.stream()
+                            .filter(share -> !compared.contains(share.key()))
+                            .forEach(
+                                    atEdges.computeIfAbsent(
+                                                    places.stream()
+                                                            .map(PlaceShare::key)
+                                                            .collect(Collectors.toSet()),
+                                                    _ -> new ArrayList<>())
+                                            ::add);
+                });
+        for (var edge : atEdges.entrySet()) {
+            add(
+                    ChainLookup.follow(session, edge.getValue(), reachable.stream(), edge.getKey()),
+                    fresh);
+        }
         return JoinPlanner.plan(task, fresh.values());
     }
 
-    private void add(
-            List<PlaceShare> places, List<TraceIds> traces, Map<Object, PlaceShare> fresh) {
-        long more = traces.stream().mapToLong(TraceIds::size).sum();
-        if (parts > 0 && more > 0 && parts + more > MAX_PARTS) {
-            session.lacks(Task.FindSplit.tooMany(MAX_PARTS));
+    private void add(List<PlaceShare> shares, Map<Object, PlaceShare> fresh) {
+        long more = shares.stream().mapToLong(share -> share.traces().size()).sum();
+        if (parts > 0 && more > 0 && parts + more > maxParts(session)) {
+            session.lacks(Task.FindSplit.tooMany(maxParts(session)));
             return;
         }
         session.holdPlan(PART_BYTES * (parts + more));
-        for (int i = 0; i < traces.size(); i++) {
-            Object key = places.get(i).key();
+        for (PlaceShare share : shares) {
+            Object key = share.key();
             TraceIds known = tracesOf(key);
-            PlaceShare added = places.get(i).with(traces.get(i).filter(id -> !known.contains(id)));
+            PlaceShare added = share.with(share.traces().filter(id -> !known.contains(id)));
             if (!added.traces().isEmpty()) {
                 found.merge(key, added, SplitTraces::union);
                 fresh.merge(key, added, SplitTraces::union);
@@ -154,9 +191,12 @@ final class SplitTraces {
                         .toList());
     }
 
-    /** The stored blocks that have parts of the traces found so far. */
-    List<BlockMeta> blocks() {
-        return found.values().stream().flatMap(share -> share.stored().stream()).toList();
+    /** The jobs that judge the parts in some blocks as if each were a whole trace. */
+    List<PlannedJob> partsIn(Predicate<BlockMeta> blocks) {
+        return found.values().stream()
+                .filter(share -> share.place().block().filter(blocks).isPresent())
+                .flatMap(share -> JoinPlanner.plan(task, List.of(share)).stream())
+                .toList();
     }
 
     /** Whether the split traces of a scan's places are known. */

@@ -2,6 +2,7 @@ package io.tempo.querier.frontend;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TopTraces;
@@ -19,6 +20,8 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Looks up the few traces that a search has found in all places, and judges those again that have
@@ -70,23 +73,25 @@ final class WholeTraces {
                         .sorted(TraceOrder.NEWEST.comparator())
                         .toList();
         Map<TraceId, List<TraceMatch>> whole = new HashMap<>();
-        Map<PlaceShare, List<TraceId>> byPlace = new LinkedHashMap<>();
+        Map<PlaceShare, TraceIds> byPlace = new LinkedHashMap<>();
         for (int from = 0; from < matches.size(); ) {
             List<TraceMatch> some = batch(matches.subList(from, matches.size()));
             from += some.size();
-            for (var trace : split(some).entrySet()) {
+            List<TraceLookup.Places> near = near(some);
+            Map<PlaceShare, List<TraceId>> ofBatch = new LinkedHashMap<>();
+            for (var trace : split(some, near).entrySet()) {
                 List<PlaceShare> places =
                         trace.getValue().stream().flatMap(TraceShard::places).toList();
                 if (places.size() > 1 || !joinsRecent) {
                     whole.put(trace.getKey(), new ArrayList<>());
                     for (PlaceShare place : places) {
-                        byPlace.computeIfAbsent(place, _ -> new ArrayList<>()).add(trace.getKey());
-                    }
-                }
-            }
+                        ofBatch.computeIfAbsent(place, _ -> new ArrayList<>()).add(trace.getKey()); } } }
+                        for (PlaceShare share : withChains(ofBatch, near)) {
+                            byPlace.merge(share.with(TraceIds.NONE), share.traces(), (a, b) -> a.union(b));
+                        }
         }
         List<PlaceShare> shares = new ArrayList<>();
-        byPlace.forEach((place, ids) -> shares.add(place.with(TraceIds.of(ids))));
+        byPlace.forEach((place, ids) -> shares.add(place.with(ids)));
         SearchTask all = task.after(Optional.empty(), whole.size());
         session.runInOrder(
                 JoinPlanner.plan(all, shares),
@@ -114,10 +119,10 @@ final class WholeTraces {
                 : matches.subList(0, Math.min(matches.size(), BATCH));
     }
 
-    private Map<TraceId, List<TraceShard>> split(List<TraceMatch> matches)
+    private Map<TraceId, List<TraceShard>> split(List<TraceMatch> matches, List<TraceLookup.Places> all)
             throws InterruptedException {
         List<TraceId> ids = matches.stream().map(TraceMatch::traceId).toList();
-        List<TraceLookup.Places> near = near(matches);
+        List<TraceLookup.Places> near = all;
         int nearBlocks = blocks(near);
         if (task.usesIndex() && mayBeSplit(near)) {
             near = lookup.narrowed(session, ids, near);
@@ -130,6 +135,17 @@ final class WholeTraces {
             return Map.of();
         }
         return lookup.split(session, ids, near);
+    }
+
+    /** The parts that were found in the near places, and those that follow from them. */
+    private List<PlaceShare> withChains(Map<PlaceShare, List<TraceId>> found, List<TraceLookup.Places> near) throws InterruptedException {
+        List<PlaceShare> parts = new ArrayList<>();
+        found.forEach((place, ids) -> parts.add(place.with(TraceIds.of(ids))));
+        Set<Object> searched = near.stream().flatMap(some -> some.blocks().stream().map(block -> PlaceShare.of(some.sources().tenant(), block).key())).collect(Collectors.toSet());
+        parts.forEach(part -> searched.add(part.key()));
+        // The times of a live-store's spans are not known here.
+        parts.addAll(ChainLookup.follow(session, parts.stream().filter(part -> part.place().partitionCount() == 0).toList(), session.blocks().stream().map(block -> PlaceShare.of(new TenantId(block.tenantId()), block)), searched));
+        return parts;
     }
 
     private static boolean mayBeSplit(List<TraceLookup.Places> places) {

@@ -46,6 +46,11 @@ public record JobResult(
                 .withSections(List.of());
     }
 
+    /** The same answer with another account of the work. */
+    public JobResult withWork(JobWork other) {
+        return new JobResult(answer, other, starts, sections);
+    }
+
     public JobResult withSections(List<UUID> blocks) {
         return new JobResult(answer, work, starts, Optional.of(blocks));
     }

@@ -2,7 +2,9 @@ package io.tempo.querier.job;
 
 import io.tempo.core.traceql.engine.SearchStats;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 
 /**
@@ -16,7 +18,8 @@ import java.util.UUID;
  * @param unreadable what is wrong with data that could not be read
  * @param gone blocks among that data of which an object was not there: they may have been deleted
  *     since they were listed
- * @param flatTables those of the row groups that were read from an index
+ * @param steps how often each way of reading a row group was chosen, and each reason to run again
+ *     occurred; in words, for {@code explain}
  */
 public record JobWork(
         long traces,
@@ -26,7 +29,10 @@ public record JobWork(
         long nanos,
         List<String> unreadable,
         List<UUID> gone,
-        int flatTables) {
+        Map<String, Integer> steps) {
+
+    /** The step of a row group that was read from an index. */
+    public static final String FLAT_TABLE = "answered from the flat table";
 
     /** Nothing done. */
     public static final JobWork NONE = new JobWork(0, 0, 0, 0, 0, List.of());
@@ -34,6 +40,7 @@ public record JobWork(
     public JobWork {
         unreadable = List.copyOf(unreadable);
         gone = List.copyOf(gone);
+        steps = Map.copyOf(steps);
     }
 
     /** Work that found every block whole or damaged. */
@@ -44,7 +51,7 @@ public record JobWork(
             int rowGroups,
             long nanos,
             List<String> unreadable) {
-        this(traces, spans, bytes, rowGroups, nanos, unreadable, List.of(), 0);
+        this(traces, spans, bytes, rowGroups, nanos, unreadable, List.of(), Map.of());
     }
 
     /** Both together; of {@code unreadable} and {@code gone}, this one's. */
@@ -57,17 +64,34 @@ public record JobWork(
                 nanos + other.nanos,
                 unreadable,
                 gone,
-                flatTables + other.flatTables);
+                sum(steps, other.steps));
     }
 
     /** The same work, and what could not be read. */
     public JobWork withUnreadable(List<String> messages) {
-        return new JobWork(traces, spans, bytes, rowGroups, nanos, messages, gone, flatTables);
+        return new JobWork(traces, spans, bytes, rowGroups, nanos, messages, gone, steps);
     }
 
-    /** The same work, with so many of its row groups read from an index. */
-    public JobWork withFlatTables(int count) {
-        return new JobWork(traces, spans, bytes, rowGroups, nanos, unreadable, gone, count);
+    /** The same work with further steps. */
+    public JobWork plusSteps(Map<String, Integer> more) {
+        return new JobWork(
+                traces, spans, bytes, rowGroups, nanos, unreadable, gone, sum(steps, more));
+    }
+
+    /** The same work, some of which was done twice. */
+    public JobWork ranAgain(String reason) {
+        return plusSteps(Map.of("ran again: " + reason, 1));
+    }
+
+    private static Map<String, Integer> sum(Map<String, Integer> a, Map<String, Integer> b) {
+        Map<String, Integer> sum = new HashMap<>(a);
+        b.forEach((step, count) -> sum.merge(step, count, Integer::sum));
+        return sum;
+    }
+
+    /** The row groups that were read from an index. */
+    public int flatTables() {
+        return steps.getOrDefault(FLAT_TABLE, 0);
     }
 
     /** What the counters of a finished job say. */
@@ -85,6 +109,6 @@ public record JobWork(
                 nanos,
                 unreadable,
                 gone,
-                0);
+                Map.of());
     }
 }

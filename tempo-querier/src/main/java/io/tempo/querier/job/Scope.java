@@ -39,6 +39,15 @@ public sealed interface Scope {
         return this instanceof StoredBlock || this instanceof Places && !isOfView();
     }
 
+    /** The one block, local or stored, of which it has row groups. */
+    default Optional<BlockMeta> block() {
+        return switch (this) {
+            case LocalBlock local -> Optional.of(local.part().meta());
+            case StoredBlock stored -> Optional.of(stored.meta());
+            case Live _, Partitions _, Places _, Shares _ -> Optional.empty();
+        };
+    }
+
     /** How many partitions of the span log it has; 0 if it is other data. */
     default int partitionCount() {
         return this instanceof Partitions partitions ? partitions.numbers().size() : 0;

@@ -46,11 +46,6 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
         return plan;
     }
 
-    /** Whether the hint {@code sample=true} asks for an estimate where that is much faster. */
-    public boolean allowsEstimate() {
-        return parsed.hints().findBoolean("sample").orElse(false);
-    }
-
     /** The traces that count, by the hint {@code subset}. */
     public SampleRange subset() {
         return parsed.hints()

@@ -139,9 +139,12 @@ public sealed interface Task<A extends Answer> {
      */
     record FindSplit(int targets, int maxParts) implements OfParts<Answer.Ids> {
 
+        /** Asks each place only for the traces of its share. Version 0.5 finds none. */
+        public static final FindSplit PARTS = new FindSplit(0, 0);
+
         /** Why an answer is partial that has reached a limit of parts. */
         public static String tooMany(long maxParts) {
-            return "split traces have over %d parts, and the rest were judged part by part: ask for a shorter time range"
+            return "split traces have over %d parts, more than fit in memory, and were judged part by part: ask for a shorter time range"
                     .formatted(maxParts);
         }
 

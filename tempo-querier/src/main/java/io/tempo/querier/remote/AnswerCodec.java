@@ -58,7 +58,7 @@ final class AnswerCodec {
                                         .setSpans(work.spans())
                                         .setBytes(work.bytes())
                                         .setRowGroups(work.rowGroups())
-                                        .setFlatTables(work.flatTables())
+                                        .putAllSteps(work.steps())
                                         .setNanos(work.nanos())
                                         .addAllUnreadable(work.unreadable())
                                         .addAllGone(
@@ -165,7 +165,7 @@ final class AnswerCodec {
                         work.getNanos(),
                         work.getUnreadableList(),
                         work.getGoneList().stream().map(UUID::fromString).toList(),
-                        work.getFlatTables()),
+                        work.getStepsMap()),
                 done.hasStarts() ? Optional.of(bounds(done.getStarts())) : Optional.empty(),
                 done.hasSections()
                         ? Optional.of(StoredBlocks.of(done.getSections()).named())

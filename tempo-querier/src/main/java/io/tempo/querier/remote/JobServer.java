@@ -20,10 +20,11 @@ import io.tempo.core.jobs.QuerierHello;
 import io.tempo.core.jobs.QuerierMessage;
 import io.tempo.core.server.Access;
 import io.tempo.querier.frontend.JobQueue;
-
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.StoredSections;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -273,7 +274,11 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
             Optional<Job> again =
                     StoredSections.nextAttempt(job.assignment.job(), job.sent, job.attempt, result);
             if (again.isEmpty()) {
-                job.assignment.succeed(result);
+                JobWork work = result.work();
+                for (int attempt = 1; attempt < job.attempt; attempt++) {
+                    work = work.ranAgain("the live-store had to be told of stored sections");
+                }
+                job.assignment.succeed(result.withWork(work));
             } else if (!give(job.assignment, _ -> again.get(), job.attempt + 1)) {
                 job.assignment.returned();
             }

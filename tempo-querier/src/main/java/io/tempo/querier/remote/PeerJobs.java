@@ -18,6 +18,7 @@ import io.tempo.querier.job.StoredBlocks;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -70,7 +71,15 @@ public final class PeerJobs implements JobRunner {
         JobResult nothing = LiveStoreClient.nothing(job, control, member + " has left");
         return new JobResult(
                 nothing.answer(),
-                new JobWork(0, 0, 0, 0, 0, nothing.work().unreadable(), List.of(member.id()), 0));
+                new JobWork(
+                        0,
+                        0,
+                        0,
+                        0,
+                        0,
+                        nothing.work().unreadable(),
+                        List.of(member.id()),
+                        Map.of()));
     }
 
     private JobResult ask(Member member, Job job, JobControl control) throws IOException {

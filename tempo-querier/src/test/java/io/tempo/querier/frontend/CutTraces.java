@@ -13,8 +13,9 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * Random traces of up to 50 minutes around a midnight, cut at random into pieces by the time at
- * which their spans end, and random queries that relate their spans.
+ * Random traces around a midnight, most of up to 50 minutes and some that are chains of hours, cut
+ * at random into pieces by the time at which their spans end, and random queries that relate their
+ * spans.
  */
 final class CutTraces {
     static final long MINUTE = 60_000_000_000L;
@@ -51,7 +52,26 @@ final class CutTraces {
                 out.end();
             }
         }
+        addChainsAndBacklog(out);
         this.whole = out.columns();
+    }
+
+    /** A chain has a span every 50 minutes. The consumers of a backlog are all that late. */
+    private void addChainsAndBacklog(TestSpans out) {
+        long backlog = START + random.nextInt(MINUTES - 70) * MINUTE;
+        for (int left = pick(3, 3, 40); left > 0; left--) {
+            long trace = random.nextLong();
+            long start = (left <= 3 ? START : backlog) + random.nextLong(10 * MINUTE);
+            for (int span = 1, last = left <= 3 ? 6 : 2; span <= last; span++) {
+                out.resource(Map.of("service.name", span == 1 ? "web" : "mail"));
+                out.begin(trace, span, span - 1)
+                        .name(span == 1 ? "order" : "consume")
+                        .status(span == 6 ? 2 : 0, "")
+                        .time(start + (span - 1) * 50L * MINUTE, 1000)
+                        .attribute("n", (long) random.nextInt(40))
+                        .end();
+            }
+        }
     }
 
     /**

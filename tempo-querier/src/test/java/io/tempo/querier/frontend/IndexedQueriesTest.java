@@ -537,7 +537,7 @@ final class IndexedQueriesTest {
             String query = "{ span.request.id = \"1-5\" }";
             assertThat(search(server, FrontendKit.query(), query, START, START + DAY))
                     .containsExactly(traceOf(1, 5));
-            assertThat(server.reads.take()).noneMatch(key -> key.endsWith(".idx"));
+            assertThat(server.reads.take()).noneMatch(key -> key.matches("@index/.*idx"));
         }
     }
 

@@ -483,9 +483,10 @@ final class QueryFrontendTest {
     }
 
     @Test
-    void whenOtherAnswersTakeTheMemoryTheClientIsAskedToComeBack() throws Exception {
+    void whenUnfetchedAnswersTakeTheMemoryTheClientIsAskedToComeBack() throws Exception {
         FrontendKit kit = new FrontendKit(1_000_000);
-        assertThat(kit.answers.tryAcquire(990_000)).isTrue();
+        long unfetched = 1L << 40;
+        kit.answers.release(-unfetched);
         with(
                 kit,
                 new Querier(kit.store),
@@ -494,7 +495,7 @@ final class QueryFrontendTest {
                     assertThatThrownBy(() -> search(kit, FrontendKit.query(), "{ }", 1000))
                             .isInstanceOf(MemoryRefusedException.class)
                             .hasMessageContaining("try again later");
-                    kit.answers.release(990_000);
+                    kit.answers.release(unfetched);
                 });
     }
 

@@ -63,6 +63,18 @@ final class WholeTraceProperties {
     private static final int PARTITIONS = 2;
     private static final Bounds ALL_TIME = new Bounds(START - MINUTE, START + MINUTES * MINUTE);
 
+    /** Rollups answer these, and count the parts of split traces. */
+    private static final List<String> OF_ROLLUPS =
+            List.of(
+                    "{ kind = client && span:childCount = 0 } | histogram_over_time(duration) by"
+                            + " (status)",
+                    "{ parent.resource.service.name != resource.service.name } | rate() by"
+                            + " (parent.resource.service.name, status)",
+                    "{ kind = client && span:childCount = 0 } | count_over_time() by"
+                            + " (resource.service.name, status)",
+                    "{ kind = client && span:childCount = 0 } | quantile_over_time(duration, 0.5)"
+                            + " by (resource.service.name, status)");
+
     @Property(tries = 16, shrinking = ShrinkingMode.OFF)
     void whereverThePartsAre(@ForAll long seed, @ForAll boolean inCluster) throws Exception {
         Random random = new Random(seed);
@@ -72,6 +84,11 @@ final class WholeTraceProperties {
         uncut.write(data.whole);
         try (IndexKit.Server truth = uncut.server();
                 IndexKit.Server cut = store(data.pieces(repeats), inCluster, random).server()) {
+            for (String query : OF_ROLLUPS) {
+                assertThat(series(cut, query, ALL_TIME))
+                        .as(query)
+                        .isEqualTo(series(truth, query, ALL_TIME));
+            }
             for (int i = 0; i < QUERIES; i++) {
                 String query = data.query();
                 long start = START + random.nextInt(MINUTES) * MINUTE;
@@ -141,6 +158,38 @@ final class WholeTraceProperties {
                                     .traces())
                     .hasSize(300);
             assertThat(joined).containsExactly(300);
+        }
+    }
+
+    @Example
+    void aSearchBehindABacklogReadsInProportionToIt() throws Exception {
+        assertThat(bytesBehindBacklog(24_000)).isLessThan(5 * bytesBehindBacklog(6_000));
+    }
+
+    private static long bytesBehindBacklog(int traces) throws Exception {
+        IndexKit kit = new IndexKit();
+        for (int span = 1; span <= 2; span++) {
+            TestSpans half = new TestSpans();
+            for (int trace = 1; trace <= traces; trace++) {
+                half.begin(trace * 0x9E3779B97F4A7C15L, span, span - 1)
+                        .name("step" + span)
+                        .time(START + span * 10L * MINUTE + trace * 1_000_000L, 1)
+                        .end();
+            }
+            kit.write(half.columns());
+        }
+        try (IndexKit.Server server = kit.server()) {
+            SearchAnswer answer =
+                    server.frontend.search(
+                            FrontendKit.query(),
+                            task("{ name = `step2` }", ALL_TIME, 20),
+                            unwanted());
+            assertThat(answer.traces())
+                    .hasSize(20)
+                    .allMatch(trace -> trace.rootName().equals("step1"));
+            assertThat(answer.traces().getFirst().startNanos())
+                    .isEqualTo(START + 10 * MINUTE + traces * 1_000_000L);
+            return answer.work().work().bytes();
         }
     }
 
@@ -221,7 +270,7 @@ final class WholeTraceProperties {
         }
         if (inCluster) {
             kit.recent = new RecentSource.Partitions(() -> Ownerships.withoutOwners(PARTITIONS));
-            kit.liveStores = Wire.to(new LiveStores(recent));
+            kit.liveStores = Wire.to(new LiveStores(recent, ScanScheduler.standalone()));
             kit.wire = Wire::to;
         } else {
             kit.recent = new RecentSource.InProcess(_ -> new FixedView(Set.of(), recent, () -> {}));
@@ -230,7 +279,8 @@ final class WholeTraceProperties {
     }
 
     /** The partitions take turns at the parts, as instances do whose members have changed. */
-    private record LiveStores(List<RecentPart> parts) implements RecentPartitions, JobRunner {
+    record LiveStores(List<RecentPart> parts, ScanScheduler scans)
+            implements RecentPartitions, JobRunner {
         @Override
         public Opened open(TenantId tenant, int partition, Predicate<UUID> stored) {
             List<RecentPart> own =
@@ -249,12 +299,7 @@ final class WholeTraceProperties {
         public JobResult run(Job job, JobControl control) {
             try {
                 return new PartitionReader(
-                                this,
-                                1,
-                                false,
-                                FrontendKit.CLOCK,
-                                ScanScheduler.standalone(),
-                                new SimpleMeterRegistry())
+                                this, 1, false, FrontendKit.CLOCK, scans, new SimpleMeterRegistry())
                         .run(job, control)
                         .result();
             } catch (RecentPartitions.NotOwnedException e) {

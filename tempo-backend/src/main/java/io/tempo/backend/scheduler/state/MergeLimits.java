@@ -26,8 +26,8 @@ public record MergeLimits(
         int maxLevel,
         boolean tiered) {
 
-    private static final int TIERED_INPUTS = 16;
-    private static final long LARGE_BYTES = 1L << 30;
+    private static final int TIERED_INPUTS = 32;
+    private static final long LARGE_BYTES = 512L << 20;
 
     /** Limits as Tempo applies them. */
     public MergeLimits(
@@ -56,8 +56,9 @@ public record MergeLimits(
     }
 
     /**
-     * The same with 16 inputs a merge. Until their window closes, merged blocks wait for so many,
-     * and {@linkplain #isLarge large} blocks are not merged again.
+     * The same with 32 inputs a merge, or as many as make a gibibyte. Until their window closes,
+     * blocks that are merged or indexed wait for so many, and {@linkplain #isLarge large} blocks
+     * are not merged again.
      */
     public MergeLimits asTiered() {
         return new MergeLimits(
@@ -68,6 +69,11 @@ public record MergeLimits(
                 Math.max(maxInputs, TIERED_INPUTS),
                 maxLevel,
                 true);
+    }
+
+    /** Whether a tiered merge takes no more inputs once they have so many bytes. */
+    public boolean isEnough(long bytes) {
+        return tiered && bytes >= 2 * LARGE_BYTES;
     }
 
     /** Whether a block is so large that opening it is a negligible part of any query. */

@@ -14,6 +14,7 @@ import io.tempo.core.index.flat.FlatTablePart;
 import io.tempo.core.index.search.Omissions;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.recent.BlockPart;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
@@ -33,6 +34,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
@@ -46,7 +48,8 @@ import java.util.function.BooleanSupplier;
  * <ul>
  *   <li>{@code <tenant>/<block>/spans.idx}: the index of a block, deleted with its folder
  *   <li>{@code @index/<tenant>/<day>-<uuid>.idx}: a day file
- *   <li>{@code @index/<tenant>/catalog}: which of these there are; queries use no others
+ *   <li>{@code @index/<tenant>/catalog}: which of these there are, apart from the indexes that came
+ *       with new blocks
  * </ul>
  *
  * <p>Methods that take {@code cancelled} throw {@link CancellationException} once it says yes, and
@@ -54,7 +57,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class IndexStore {
     /** The name of a block's index in its folder. */
-    public static final String BLOCK_INDEX = "spans.idx";
+    public static final String BLOCK_INDEX = BlockStore.SPAN_INDEX;
 
     /** The top folder of day files and catalogs. No tenant can have its name. */
     public static final String FOLDER = "@index/";
@@ -68,6 +71,9 @@ public final class IndexStore {
     /** An older index of a smaller block is whole, and a scan of that block is short. */
     private static final long LEAST_REINDEXED_BYTES = 8 << 20;
 
+    /** A smaller block is scanned about as fast as its index is read. */
+    private static final long LEAST_EARLY_BYTES = 1 << 20;
+
     private final BlockStore blocks;
     private final ObjectStore objects;
     private final IndexCache cache;
@@ -80,6 +86,13 @@ public final class IndexStore {
         }
     }
 
+    private record Probe(Optional<IndexEntry> found) implements Weighed {
+        @Override
+        public long memoryBytes() {
+            return 0;
+        }
+    }
+
     /**
      * The indexes of some blocks.
      *
@@ -89,6 +102,14 @@ public final class IndexStore {
         this.blocks = blocks;
         this.objects = blocks.objects();
         this.cache = new IndexCache(cacheBytes);
+    }
+
+    /**
+     * The index of a local block, for one job or query. It has a small cache of its own: the file
+     * is quick to read again, and may be deleted at any time.
+     */
+    public static IndexStore of(BlockPart local) {
+        return new IndexStore(local.store(), 256 << 10);
     }
 
     /** Sets the bytes that the cache may take now, and evicts what exceeds them. */
@@ -115,6 +136,32 @@ public final class IndexStore {
     }
 
     // ---- writing ----
+
+    /** Whether a block is large enough to get its index from whoever writes it. */
+    public static boolean isIndexedEarly(BlockMeta meta) {
+        return meta.size() >= LEAST_EARLY_BYTES;
+    }
+
+    /**
+     * Indexes a block before its meta is published, if it {@link #isIndexedEarly}. A failure is
+     * only logged: the block is then scanned until it is merged, or a backend-worker indexes it.
+     */
+    public void indexNewBlock(BlockMeta meta, long memoryBytes) {
+        try {
+            if (isIndexedEarly(meta)) {
+                writeBlockIndex(meta, memoryBytes, Thread.currentThread()::isInterrupted);
+            }
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+            if (!Thread.currentThread().isInterrupted()) {
+                warnings.warn(
+                        "new block",
+                        "Cannot index block {} of tenant {}, queries will scan it: {}",
+                        meta.blockId(),
+                        meta.tenantId(),
+                        e.toString());
+            }
+        }
+    }
 
     /**
      * Makes and stores the index of a finished block, whose meta need not be published yet.
@@ -371,6 +418,49 @@ public final class IndexStore {
     }
 
     // ---- reading ----
+
+    /**
+     * The index that came with a block, which the catalog may not name yet. The store is asked
+     * once, since that index is stored before the block is published.
+     */
+    public Optional<IndexEntry> earlyIndex(BlockMeta meta) throws IOException {
+        if (!isIndexedEarly(meta)) {
+            return Optional.empty();
+        }
+        return cache.get(
+                        blockKey(meta.tenantId(), meta.blockId()),
+                        Probe.class,
+                        Probe.class,
+                        () -> new Probe(stat(meta)))
+                .found;
+    }
+
+    private Optional<IndexEntry> stat(BlockMeta meta) throws IOException {
+        String key = blockKey(meta.tenantId(), meta.blockId());
+        try {
+            return Optional.of(
+                    new IndexEntry(key, objects.stat(key).size(), List.of(meta.blockId())));
+        } catch (NoSuchObjectException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Like {@link #earlyIndex}, but checks in the store that it need not be made again. */
+    public Optional<IndexEntry> verifiedEarlyIndex(BlockMeta meta) throws IOException {
+        cache.forget(Set.of(blockKey(meta.tenantId(), meta.blockId())));
+        Optional<IndexEntry> entry = earlyIndex(meta);
+        if (entry.isEmpty()) {
+            return entry;
+        }
+        try {
+            IndexFile file = open(entry.get());
+            return file.memberOf(meta) == 0 && FlatTablePart.isCurrentIn(file)
+                    ? entry
+                    : Optional.empty();
+        } catch (DamagedIndexException | IndexVersionException e) {
+            return Optional.empty();
+        }
+    }
 
     /**
      * Opens a file. Its head is cached.

@@ -150,17 +150,23 @@ public final class SpanColumnsBuilder {
 
     /** The ordinal of a trace, given now if it is new. */
     public int trace(long idHigh, long idLow) {
+        int slot = traceSlot(idHigh, idLow);
+        return traceTable[slot] == 0 ? addTrace(idHigh, idLow, slot) : traceTable[slot] - 1;
+    }
+
+    /** Whether a trace has an ordinal. */
+    public boolean hasTrace(long idHigh, long idLow) {
+        return traceTable[traceSlot(idHigh, idLow)] != 0;
+    }
+
+    /** The slot of a trace in the hash table, or the free one that it would get. */
+    private int traceSlot(long idHigh, long idLow) {
         int mask = traceTable.length - 1;
-        int slot = traceHash(idHigh, idLow) & mask;
-        while (true) {
-            int entry = traceTable[slot];
-            if (entry == 0) {
-                return addTrace(idHigh, idLow, slot);
+        for (int slot = traceHash(idHigh, idLow) & mask; ; slot = slot + 1 & mask) {
+            int trace = traceTable[slot] - 1;
+            if (trace < 0 || traceIdLow[trace] == idLow && traceIdHigh[trace] == idHigh) {
+                return slot;
             }
-            if (traceIdLow[entry - 1] == idLow && traceIdHigh[entry - 1] == idHigh) {
-                return entry - 1;
-            }
-            slot = slot + 1 & mask;
         }
     }
 

@@ -7,8 +7,8 @@ import io.tempo.core.tasks.Warnings;
 /**
  * Checks a {@link MemoryPool} against the real heap, since estimates always miss something. If a
  * collection leaves the old generation nearly full, the breaker trips: caches are emptied and scans
- * get no memory. After each further collection that leaves it full, the largest query is ended. For
- * one thread.
+ * get no memory. After each further collection that leaves it full, queries {@linkplain
+ * QueryMemory#relieve give way}. For one thread.
  */
 public final class HeapBreaker {
 
@@ -76,7 +76,7 @@ public final class HeapBreaker {
             collectAtMillis =
                     nowMillis + pause + Math.max(RELEASE_MILLIS, COLLECTION_SPACING * pause);
             if (full) {
-                pool.queries().endLargest();
+                pool.queries().relieve();
             }
         }
     }

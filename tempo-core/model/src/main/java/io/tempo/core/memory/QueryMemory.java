@@ -10,7 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -20,10 +20,11 @@ import java.util.function.BooleanSupplier;
 /**
  * Divides among queries what the other uses leave of a {@link MemoryPool}. Thread-safe.
  *
- * <p>Answers and results have fixed limits, and never wait. Jobs get the rest. They learn their
- * size while they read, so they wait while they hold memory. That cannot deadlock: jobs stay within
- * the share of their {@link Purpose}, except for one, the <em>leader</em>, which may take all that
- * is free and so always ends. When memory is short:
+ * <p>Answers and results have fixed limits. An answer without room waits for older queries, and the
+ * oldest may exceed the limit by the size of one answer. Jobs get the rest. They learn their size
+ * while they read, so they wait while they hold memory. That cannot deadlock: jobs stay within the
+ * share of their {@link Purpose}, except for one, the <em>leader</em>, which may take all that is
+ * free and so always ends. When memory is short:
  *
  * <ol>
  *   <li>caches shrink;
@@ -37,8 +38,17 @@ public final class QueryMemory {
     /** A tenant or query may hold this many times the memory that it leaves to the others. */
     private static final int RATIO = 3;
 
-    /** Of the pool: jobs get this much even if all accounts are full, which is rare and brief. */
-    private static final double LEAST_FOR_JOBS = 1.0 / 3;
+    /** Of the pool: jobs get this much even if all accounts are full. */
+    private static final double LEAST_FOR_JOBS = 1.0 / 6;
+
+    /** Likewise for the leader, which then runs alone. */
+    private static final double LEAST_FOR_LEADER = 1.0 / 2;
+
+    /** Of the pool: queries that hold less together are not the reason for a full heap. */
+    private static final double BLAMELESS = 1.0 / 4;
+
+    /** An answer below this fraction (1/n) of the limit for answers does not yield to ingest. */
+    private static final int SMALL_ANSWER = 16;
 
     private static final long CANCELLATION_CHECK_MILLIS = 100;
 
@@ -56,10 +66,13 @@ public final class QueryMemory {
     // Guarded by this.
     private final long[] held = new long[Purpose.values().length];
     private final Map<String, Long> answersByTenant = new HashMap<>();
-    private final Set<QueryAccount> running = new LinkedHashSet<>();
+    private final SequencedSet<QueryAccount> running = new LinkedHashSet<>();
     private final List<Request> waiting = new ArrayList<>();
     private Reservation leader;
     private long endedQueries;
+
+    /** Whether the leader runs although the real heap is full. */
+    private boolean leaderMayRun;
 
     /** A job's request for another size. */
     private static final class Request {
@@ -98,6 +111,7 @@ public final class QueryMemory {
 
     synchronized void closed(QueryAccount query) {
         running.remove(query);
+        notifyAll();
     }
 
     /** The account of all answers, for those that are made without a query. */
@@ -141,6 +155,28 @@ public final class QueryMemory {
         return true;
     }
 
+    synchronized boolean awaitAnswer(Reservation answer, long bytes, Runnable check) {
+        while (!trySet(answer, bytes)) {
+            if (!running.contains(answer.query) || running.getFirst().equals(answer.query)) {
+                long most = Math.max(maxSoleAnswerBytes(), answers.limit() + maxAnswerBytes());
+                if (answers.used() - answer.bytes + bytes > most) {
+                    return answers.refuse();
+                }
+                force(answer, bytes);
+                return true;
+            }
+            check.run();
+            answer.query.check();
+            try {
+                wait(CANCELLATION_CHECK_MILLIS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new CancellationException("the query was cancelled");
+            }
+        }
+        return true;
+    }
+
     private boolean hasRoom(Reservation user, long more) {
         QueryAccount query = user.query;
         long own = query.held(user.purpose);
@@ -150,9 +186,11 @@ public final class QueryMemory {
                         query.tenant.equals(TenantId.SINGLE_TENANT.value())
                                 ? own
                                 : answersByTenant.getOrDefault(query.tenant, 0L);
-                yield answers.hasShare(more, ofHolder, RATIO)
-                        || (answers.used() == own && own + more <= maxSoleAnswerBytes())
-                        || answers.refuse();
+                boolean fitsPool =
+                        own + more <= answers.limit() / SMALL_ANSWER
+                                || more <= pool.unreserved() - jobBytes();
+                yield (fitsPool && answers.hasShare(more, ofHolder, RATIO))
+                        || (answers.used() == own && own + more <= maxSoleAnswerBytes());
             }
             case RESULT -> results.hasShare(more, own, RATIO);
             case FETCH, SCAN, LOOKUP ->
@@ -247,7 +285,8 @@ public final class QueryMemory {
         waiting.forEach(r -> r.rank = r.job.equals(leader) ? Long.MIN_VALUE : r.job.query.rank());
         waiting.sort(ORDER);
         long room = room();
-        boolean scansWait = pool.isHeapFull();
+        leaderMayRun &= pool.isHeapFull();
+        boolean scansWait = pool.isHeapFull() && !leaderMayRun;
         for (Request request : waiting) {
             if (request.isDecided() || request.job.query.isEnded()) {
                 request.decided.countDown();
@@ -268,7 +307,7 @@ public final class QueryMemory {
             request.granted = true;
             request.decided.countDown();
         } else if (request.job.equals(leader)) {
-            makeRoomForLeader(request, room);
+            makeRoomForLeader(request, leaderRoom(room));
         }
         return request.granted;
     }
@@ -278,14 +317,21 @@ public final class QueryMemory {
         return Math.max((long) (pool.capacity() * LEAST_FOR_JOBS), pool.unreserved());
     }
 
+    private long leaderRoom(long room) {
+        return Math.max(room, (long) (pool.capacity() * LEAST_FOR_LEADER));
+    }
+
     private boolean fits(Request request, long room) {
-        if (jobBytes() - request.job.bytes + request.bytes > room) {
-            return false;
+        long all = jobBytes() - request.job.bytes + request.bytes;
+        if (request.job.equals(leader)) {
+            return all <= leaderRoom(room);
         }
         Purpose purpose = request.purpose;
         long others =
                 held[purpose.ordinal()] - heldBy(request.job, purpose) - heldBy(leader, purpose);
-        return request.job.equals(leader) || others + request.bytes <= room * purpose.share;
+        return all <= room
+                && others + request.bytes <= room * purpose.share
+                && (purpose == Purpose.LOOKUP || !pool.isHeapFull());
     }
 
     private static long heldBy(Reservation job, Purpose purpose) {
@@ -318,11 +364,20 @@ public final class QueryMemory {
         }
     }
 
-    /** Ends the largest query because the real heap is full. */
-    synchronized void endLargest() {
-        MemoryRefusedException reason =
-                running.size() == 1 ? MemoryRefusedException.tooLarge() : shortOfMemory();
-        largest().ifPresent(query -> end(query, reason));
+    /**
+     * The real heap is still full. If queries hold little of it, their jobs go on one at a time.
+     * Otherwise waiting jobs give up their memory, or else the largest query is ended.
+     */
+    synchronized void relieve() {
+        List<Request> holding = waiting.stream().filter(request -> request.job.bytes > 0).toList();
+        leaderMayRun = used() < pool.capacity() * BLAMELESS;
+        if (!leaderMayRun && holding.size() > 1) {
+            holding.stream().skip(1).forEach(request -> request.decided.countDown());
+        } else if (!leaderMayRun) {
+            MemoryRefusedException reason =
+                    running.size() == 1 ? MemoryRefusedException.tooLarge() : shortOfMemory();
+            largest().ifPresent(query -> end(query, reason));
+        }
         rebalance();
     }
 

@@ -41,6 +41,16 @@ public final class Reservation implements AutoCloseable {
         query.memory.awaitSet(this, newPurpose, size, beforeWaiting, cancelled);
     }
 
+    /**
+     * Sets the size of an answer. If there is no room, waits for older queries to end.
+     *
+     * @param check called while it waits; throws if the query is over
+     * @return false if answers that clients have not fetched yet leave no room
+     */
+    public boolean awaitAnswer(long size, Runnable check) {
+        return query.memory.awaitAnswer(this, size, check);
+    }
+
     /** Sets the size whatever the limits, for memory that is in use already. */
     public void force(long size) {
         query.memory.force(this, size);

@@ -85,7 +85,11 @@ public final class OtlpColumnAppender {
                 append(s);
             }
         }
-        // An appender can outlive its last request by minutes, and must not keep the body alive.
+        end();
+    }
+
+    /** Ends a request. An appender can outlive it by minutes, and must not keep its body alive. */
+    public void end() {
         batch = null;
         bytes = null;
         attributes.begin(null);

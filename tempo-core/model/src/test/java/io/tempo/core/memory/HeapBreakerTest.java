@@ -61,7 +61,7 @@ final class HeapBreakerTest {
         pool.addCache(160, cache::set);
         QueryAccount small = pool.queries().open("t");
         QueryAccount large = pool.queries().open("t");
-        large.reserve(Purpose.SCAN).force(50);
+        large.reserve(Purpose.SCAN).force(250);
         Runnable scan =
                 () -> small.reserve(Purpose.SCAN).awaitSet(Purpose.SCAN, 1, () -> {}, () -> true);
         heap.reachable = 970;
@@ -80,6 +80,20 @@ final class HeapBreakerTest {
         assertThat(small.isEnded()).isFalse();
         assertThat(cache).hasValue(160);
         scan.run();
+    }
+
+    @Test
+    void aQueryThatHoldsLittleGoesOnOneJobAtATime() {
+        QueryAccount query = pool.queries().open("t");
+        Runnable scan =
+                () -> query.reserve(Purpose.SCAN).awaitSet(Purpose.SCAN, 10, () -> {}, () -> true);
+        heap.reachable = 970;
+        heap.collect();
+        pass(3, 0);
+
+        scan.run();
+        assertThatThrownBy(scan::run).as("it would wait").isInstanceOf(CancellationException.class);
+        assertThat(query.isEnded()).isFalse();
     }
 
     @Test

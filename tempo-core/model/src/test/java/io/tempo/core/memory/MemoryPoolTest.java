@@ -128,9 +128,8 @@ final class MemoryPoolTest {
         assertThat(ingest.tryAcquire(1200)).isTrue();
         QueryAccount large = queries.open("t");
         Reservation answer = large.reserve(Purpose.ANSWER);
-        assertThat(answer.trySet(1200)).isTrue();
-
-        CompletableFuture<Void> small = waitFor(queries.open("t").reserve(Purpose.SCAN), 1100);
+        answer.force(1800);
+        CompletableFuture<Void> small = waitFor(queries.open("t").reserve(Purpose.SCAN), 1700);
         assertThatThrownBy(large::check).hasMessageContaining("largest query");
         pool.rebalance();
         answer.close();
@@ -138,6 +137,26 @@ final class MemoryPoolTest {
         pool.rebalance();
 
         small.get();
+    }
+
+    @Test
+    void theAnswersOfOnePageWaitForEachOtherWhileIngestIsFull() throws Exception {
+        assertThat(ingest.tryAcquire(2000)).isTrue();
+        QueryAccount first = queries.open("t");
+        Reservation oldest = first.reserve(Purpose.ANSWER);
+        Reservation second = queries.open("t").reserve(Purpose.ANSWER);
+        Reservation third = queries.open("t").reserve(Purpose.ANSWER);
+        assertThat(second.awaitAnswer(600, () -> {})).isTrue();
+        assertThat(oldest.awaitAnswer(800, () -> {})).as("the oldest never waits").isTrue();
+
+        CountDownLatch waits = new CountDownLatch(1);
+        CompletableFuture<Boolean> granted =
+                CompletableFuture.supplyAsync(() -> third.awaitAnswer(500, waits::countDown));
+        waits.await();
+        assertThat(granted).isNotDone();
+        oldest.close();
+        first.close();
+        assertThat(granted.get()).isTrue();
     }
 
     @Test

@@ -120,9 +120,6 @@ public final class LiveTraces {
     private long[] firstMillis = new long[MIN_ENTRIES];
     private long[] lastMillis = new long[MIN_ENTRIES];
 
-    /** The first span since the trace was last idle; unlike its life, this does not end by age. */
-    private long[] activeSinceMillis = new long[MIN_ENTRIES];
-
     private boolean[] isLive = new boolean[MIN_ENTRIES];
     private int[] table = new int[MIN_ENTRIES * 4];
 
@@ -141,7 +138,7 @@ public final class LiveTraces {
 
     /** Heap bytes of the arrays. */
     public long memoryBytes() {
-        return 49L * idHigh.length
+        return 41L * idHigh.length
                 + 4L * (table.length + entryOfSpan.length + admission.refusedSpans.length);
     }
 
@@ -226,21 +223,6 @@ public final class LiveTraces {
         Arrays.fill(bytes, 0, count, 0);
     }
 
-    /** When the last span of a trace came; {@link Long#MIN_VALUE} if that is long ago. */
-    public long lastMillis(long high, long low) {
-        int entry = find(high, low);
-        return entry < 0 ? Long.MIN_VALUE : lastMillis[entry];
-    }
-
-    /**
-     * When the first span of a trace came since it was last idle; {@link Long#MIN_VALUE} if it is
-     * not live.
-     */
-    public long activeSinceMillis(long high, long low) {
-        int entry = find(high, low);
-        return entry < 0 || !isLive[entry] ? Long.MIN_VALUE : activeSinceMillis[entry];
-    }
-
     /**
      * Ends the lives of traces, and forgets those that had ended before.
      *
@@ -261,7 +243,6 @@ public final class LiveTraces {
             bytes[kept] = bytes[e];
             firstMillis[kept] = firstMillis[e];
             lastMillis[kept] = lastMillis[e];
-            activeSinceMillis[kept] = idle ? Long.MAX_VALUE : activeSinceMillis[e];
             isLive[kept] = isLive[e] && !idle && nowMillis - firstMillis[e] < liveMillis;
             live += isLive[kept] ? 1 : 0;
             kept++;
@@ -303,7 +284,6 @@ public final class LiveTraces {
         }
         isLive[entry] = true;
         firstMillis[entry] = nowMillis;
-        activeSinceMillis[entry] = Math.min(activeSinceMillis[entry], nowMillis);
         live++;
         return entry;
     }
@@ -322,7 +302,6 @@ public final class LiveTraces {
         idHigh[entry] = high;
         idLow[entry] = low;
         bytes[entry] = 0;
-        activeSinceMillis[entry] = Long.MAX_VALUE;
         table[freeSlot(high, low)] = entry + 1;
         return entry;
     }
@@ -333,7 +312,6 @@ public final class LiveTraces {
         bytes = Arrays.copyOf(bytes, n);
         firstMillis = Arrays.copyOf(firstMillis, n);
         lastMillis = Arrays.copyOf(lastMillis, n);
-        activeSinceMillis = Arrays.copyOf(activeSinceMillis, n);
         isLive = Arrays.copyOf(isLive, n);
     }
 

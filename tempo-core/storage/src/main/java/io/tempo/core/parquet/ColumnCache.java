@@ -34,6 +34,12 @@ public final class ColumnCache {
         STRUCTURE("parquet-structure"),
         START_TIMES("parquet-start-times"),
         TRACE_IDS("parquet-trace-ids"),
+
+        /** Four bytes of each trace id of a row group. */
+        TRACE_FINGERPRINTS("parquet-trace-fingerprints"),
+
+        /** The traces that a block shares with others. */
+        SHARED_TRACES("parquet-shared-traces"),
         FILE("parquet-file");
 
         private final String role;

@@ -6,8 +6,7 @@ import io.tempo.core.model.TraceId;
 
 /**
  * Spans in memory, as they were when the view was opened. If only views still hold them and ingest
- * needs the memory, they are evicted: reading them then throws a {@link
- * io.tempo.core.memory.MemoryRefusedException}, and a new view has them. Thread-safe.
+ * needs the memory, they are evicted, so read them through {@link #readable}. Thread-safe.
  */
 public non-sealed interface LivePart extends RecentPart {
 

@@ -28,8 +28,7 @@ public interface RecentView extends AutoCloseable {
 
     /**
      * The blocks that the parts are, or are going to be, and those that are begun here while this
-     * view is open: what they have is also in its parts, from which it was carried over, or came
-     * later. So ask for this after taking the list.
+     * view is open: what they have came later. So ask for this after taking the list.
      */
     Set<UUID> blockIds();
 

@@ -12,6 +12,7 @@ import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -31,6 +32,24 @@ public interface Place {
     /** Ids of its traces; those of a later run are greater. */
     TraceIds ids(int run) throws IOException;
 
+    /** The same ids, abridged. */
+    default Fingerprints fingerprints(int run) throws IOException {
+        return new Fingerprints(ids(run));
+    }
+
+    /** Those of some traces of which it has a part. */
+    default TraceIds among(TraceIds wanted) throws IOException {
+        List<TraceIds> found = new ArrayList<>();
+        for (int run = 0; run < runs(); run++) {
+            TraceIds own = ids(run);
+            found.add(
+                    own.isEmpty()
+                            ? own
+                            : wanted.between(own.get(0), own.last()).filter(own::contains));
+        }
+        return TraceIds.union(found);
+    }
+
     /**
      * Its parts of some traces, as tables in the order of the ids.
      *
@@ -43,7 +62,7 @@ public interface Place {
     }
 
     static Place of(RecentPart part) {
-        return switch (part) {
+        return switch (part.readable()) {
             case BlockPart block -> of(block.store(), block.meta());
             case LivePart live -> new LivePlace(live);
         };

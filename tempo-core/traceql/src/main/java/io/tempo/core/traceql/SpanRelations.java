@@ -47,6 +47,11 @@ public final class SpanRelations {
                 .toList();
     }
 
+    /** The conditions that a span must all meet to pass one of the {@link #partFilters}. */
+    public static List<FieldExpression> conditions(Pipeline filter) {
+        return operands(((SpansetFilter) filter.stages().getFirst()).expression(), Operator.AND);
+    }
+
     /** A test that the duration of every matching trace passes, in nanoseconds. */
     public static LongPredicate traceDurations(Query query) {
         return query.body() instanceof Pipeline pipeline

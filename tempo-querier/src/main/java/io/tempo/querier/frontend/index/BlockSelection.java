@@ -22,11 +22,8 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
  * Which row groups of a query's stored blocks still have to be scanned. It begins with all, and
@@ -36,13 +33,12 @@ public final class BlockSelection {
     /** Why a block is scanned although the catalog lists an index of it. */
     public static final String UNUSABLE = "the index is missing, damaged or stale";
 
+    static final String NO_INDEX = "no index";
+
     private static final String MAY_MATCH = "the index cannot answer or exclude it";
 
     /** Where more row groups of a file match, the condition is no search for a rare value. */
     private static final int MAX_STRIPED_ROW_GROUPS = 64;
-
-    /** More rows than these take less time in whole columns. */
-    private static final int MAX_STRIPES = Stripes.COUNT / 3;
 
     private final IndexReads reads;
     private final IndexStore indexes;
@@ -206,7 +202,7 @@ public final class BlockSelection {
     private void keepStripes(IndexedBlocks file, int rowGroup, Stripes stripes) {
         for (Block block : file.blocks()) {
             IndexFile.Member member = file.member(block);
-            if (stripes.to() - stripes.from() <= MAX_STRIPES
+            if (stripes.areFew()
                     && rowGroup >= member.firstRowGroup()
                     && rowGroup < member.endRowGroup()) {
                 choices.get(block.meta()).stripes.put(rowGroup - member.firstRowGroup(), stripes);
@@ -277,19 +273,9 @@ public final class BlockSelection {
         choice.rowGroups = new BitSet();
     }
 
-    /** Lets no index answer for some blocks, since it counts the parts of their split traces. */
-    public void withSplitTraces(List<BlockMeta> blocks) {
-        Set<UUID> ids = blocks.stream().map(BlockMeta::blockId).collect(Collectors.toSet());
-        indexed.replaceAll(
-                each ->
-                        new IndexedBlocks(
-                                each.file(),
-                                each.blocks().stream()
-                                        .filter(block -> !ids.contains(block.meta().blockId()))
-                                        .toList()));
-        blocks.stream()
-                .filter(this::isIndexed)
-                .forEach(meta -> scanned(meta, "it has parts of split traces"));
+    /** Whether an index has answered for a block, or for some of it. */
+    public boolean isAnswered(BlockMeta meta) {
+        return choices.containsKey(meta) && choices.get(meta).answeredBy != null;
     }
 
     /** Notes why a block is scanned, for {@code explain}. */
@@ -321,6 +307,11 @@ public final class BlockSelection {
     /** Whether a block has a usable index. */
     public boolean isIndexed(BlockMeta meta) {
         return choices.containsKey(meta) && choices.get(meta).rowGroups != null;
+    }
+
+    /** Whether no index of a block has been tried. */
+    boolean isUncatalogued(BlockMeta meta) {
+        return choices.get(meta).scanReason.equals(NO_INDEX);
     }
 
     private boolean hasStripes(BlockMeta meta) {

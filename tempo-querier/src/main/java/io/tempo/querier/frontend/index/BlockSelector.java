@@ -11,6 +11,8 @@ import io.tempo.core.index.search.IndexSearch.Overlap;
 import io.tempo.core.index.search.IndexSearch.Window;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.RecentPart;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.Task;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * Finds and opens the index files of a query's blocks, and lets them exclude what cannot match.
@@ -67,6 +70,42 @@ public final class BlockSelector {
         return open(blocks, window);
     }
 
+    /** Likewise, the local blocks among some recent data. */
+    public BlockSelection openLocal(List<RecentPart> recent, Task.OfTables<?> task)
+            throws InterruptedException {
+        List<BlockPart> blocks =
+                recent.stream()
+                        .filter(BlockPart.class::isInstance)
+                        .map(BlockPart.class::cast)
+                        .filter(
+                                block ->
+                                        task.usesIndex()
+                                                && block.meta()
+                                                        .overlaps(
+                                                                task.startNanos(), task.endNanos()))
+                        .toList();
+        BlockSelection selection =
+                new BlockSelection(
+                        reads,
+                        indexes,
+                        blocks.stream().map(BlockPart::meta).toList(),
+                        Window.NONE,
+                        BlockSelection.NO_INDEX);
+        List<Optional<IndexFile>> files =
+                reads.each(
+                        blocks,
+                        block -> {
+                            IndexStore local = IndexStore.of(block);
+                            Optional<IndexEntry> entry = local.earlyIndex(block.meta());
+                            return entry.isEmpty() ? null : local.open(entry.get());
+                        });
+        for (int i = 0; i < blocks.size(); i++) {
+            BlockMeta meta = blocks.get(i).meta();
+            files.get(i).ifPresent(file -> selection.add(file, false, List.of(meta)));
+        }
+        return selection;
+    }
+
     /** Tells those of some blocks that may meet a condition, at any time. */
     public Predicate<BlockMeta> mayMeet(List<BlockMeta> blocks, Condition condition)
             throws InterruptedException {
@@ -84,9 +123,11 @@ public final class BlockSelector {
     }
 
     private BlockSelection open(List<BlockMeta> blocks, Window window) throws InterruptedException {
-        BlockSelection selection = new BlockSelection(reads, indexes, blocks, window, "no index");
+        BlockSelection selection =
+                new BlockSelection(reads, indexes, blocks, window, BlockSelection.NO_INDEX);
         List<BlockMeta> left = add(selection, wanted(blocks, catalog -> catalog));
         add(selection, wanted(left, all -> all.without(IndexEntry::isDayFile)));
+        add(selection, early(blocks.stream().filter(selection::isUncatalogued).toList()));
         return selection;
     }
 
@@ -106,6 +147,20 @@ public final class BlockSelector {
             }
         }
         return left;
+    }
+
+    private List<Wanted> early(List<BlockMeta> uncatalogued) throws InterruptedException {
+        List<BlockMeta> blocks = uncatalogued.stream().filter(IndexStore::isIndexedEarly).toList();
+        return reads
+                .each(
+                        blocks,
+                        meta ->
+                                indexes.earlyIndex(meta)
+                                        .map(entry -> new Wanted(entry, List.of(meta))))
+                .stream()
+                .flatMap(Optional::stream)
+                .flatMap(Optional::stream)
+                .collect(Collectors.toCollection(ArrayList::new));
     }
 
     private List<Wanted> wanted(List<BlockMeta> blocks, UnaryOperator<IndexCatalog> usable)

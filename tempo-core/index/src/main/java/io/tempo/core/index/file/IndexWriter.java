@@ -26,6 +26,7 @@ public final class IndexWriter {
     private final List<HeldPage> held = new ArrayList<>();
     private final long maxBytes;
     private long size;
+    private long unusedBytes;
 
     private record HeldPage(String part, int number, StoredPage stored) {}
 
@@ -43,6 +44,16 @@ public final class IndexWriter {
         this.maxBytes = maxBytes;
         this.out = new BufferedOutputStream(out, 1 << 16);
         this.cancelled = cancelled;
+    }
+
+    /** Offers what a part has left of its share of the current row group to a later part. */
+    public void offerUnused(long bytes) {
+        unusedBytes = Math.max(0, bytes);
+    }
+
+    /** The last such offer. */
+    public long unusedBytes() {
+        return unusedBytes;
     }
 
     /** The stored bytes that parts may still add; may be negative. Parts have to keep to it. */

@@ -54,7 +54,8 @@ final class Dictionary {
         return gather(values, codes);
     }
 
-    private static AttributeColumn gather(AttributeColumn values, long[] codes) {
+    /** Some rows of a column. Their values replace their numbers in the array. */
+    static AttributeColumn gather(AttributeColumn values, long[] codes) {
         byte[] types = new byte[codes.length];
         for (int row = 0; row < codes.length; row++) {
             types[row] = values.types()[(int) codes[row]];

@@ -51,11 +51,7 @@ final class FlatBatch implements TraceTable {
     }
 
     private void readTraces(int chunk, int[] rows, int at) {
-        int[] traces = pages.ints(FlatColumns.TRACE, chunk);
-        for (int row = 0, trace = 0; row <= rows[rows.length - 1]; row++) {
-            trace += CodedInputStream.decodeZigZag32(traces[row]);
-            traces[row] = trace;
-        }
+        int[] traces = pages.traces(chunk);
         for (int i = 0; i < rows.length; i++) {
             traceRows[at + i] = traces[rows[i]];
         }
@@ -123,11 +119,25 @@ final class FlatBatch implements TraceTable {
     @Override
     public AttributeColumn attribute(AttributeScope scope, String key) {
         String name = FlatColumns.name(scope, key).orElseThrow();
+        if (!pages.covers(name)) {
+            return values.computeIfAbsent(name, _ -> ofSpans(rowGroup.attribute(scope, key)));
+        }
         Dictionary dictionary = pages.dictionary(name);
         if (dictionary == Dictionary.ABSENT) {
             return null;
         }
         return scope == AttributeScope.RESOURCE ? dictionary.values() : values(name);
+    }
+
+    /** The rows of this batch from a column of the block, which may be null. */
+    private AttributeColumn ofSpans(AttributeColumn stored) {
+        if (stored == null) {
+            return null;
+        }
+        int[] first = rowGroup.traceSpanStart();
+        long[] spans = read(FlatColumns.POSITION);
+        Arrays.setAll(spans, row -> first[traceRows[row]] + spans[row]);
+        return Dictionary.gather(stored, spans);
     }
 
     @Override

@@ -23,6 +23,9 @@ final class FlatColumns {
     /** Nanoseconds. */
     static final String DURATION = "duration";
 
+    /** The span's number within its trace, by which columns of the block are joined. */
+    static final String POSITION = "position";
+
     /** The number of the span's resource, which is its code in all attributes of resources. */
     static final String RESOURCE = "resource";
 

@@ -41,6 +41,11 @@ record FlatDirectory(
                 : isComplete && !name.equals(FlatColumns.OUTCOME);
     }
 
+    /** Whether a column is stored. */
+    boolean has(String name) {
+        return !columns.getOrDefault(name, List.of()).isEmpty();
+    }
+
     Optional<IndexPage> dictionary(String name) {
         return page(name, 0);
     }

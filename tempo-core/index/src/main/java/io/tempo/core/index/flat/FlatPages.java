@@ -1,5 +1,7 @@
 package io.tempo.core.index.flat;
 
+import com.google.protobuf.CodedInputStream;
+
 import io.tempo.core.index.file.DamagedIndexException;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
@@ -92,6 +94,10 @@ final class FlatPages {
         return bytesRead;
     }
 
+    boolean covers(String name) {
+        return directory.covers(name);
+    }
+
     int resources() {
         return directory.resources();
     }
@@ -150,6 +156,16 @@ final class FlatPages {
     int[] ints(String name, int chunk) {
         numbers(name, chunk).readAll(scratch);
         return scratch;
+    }
+
+    /** The row of each span's trace in the row group, for all rows of a chunk; as {@link #ints}. */
+    int[] traces(int chunk) {
+        int[] traces = ints(FlatColumns.TRACE, chunk);
+        for (int row = 0, trace = 0, rows = rows(chunk); row < rows; row++) {
+            trace += CodedInputStream.decodeZigZag32(traces[row]);
+            traces[row] = trace;
+        }
+        return traces;
     }
 
     private UncheckedIOException malformed(String name, IOException cause) {

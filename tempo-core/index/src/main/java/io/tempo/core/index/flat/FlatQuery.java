@@ -3,8 +3,11 @@ package io.tempo.core.index.flat;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.model.AttributeScope;
 import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SpansetExpression;
+import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.PlanColumns;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.metrics.MetricsPlan;
@@ -12,8 +15,10 @@ import io.tempo.core.traceql.metrics.TimeAxis;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -23,12 +28,17 @@ public final class FlatQuery {
     private final RowFilter filter;
     private final Set<String> names = new HashSet<>(Set.of(FlatColumns.TRACE));
     private final Set<TableColumn> traceColumns = new HashSet<>();
+    private final Map<String, TableColumn> spanAttributes = new HashMap<>();
     private final Optional<TimeAxis> axis;
 
     private FlatQuery(List<QueryPlan> plans, List<TableColumn> columns, Optional<TimeAxis> axis) {
         this.filter = RowFilter.of(plans);
         this.axis = axis;
         for (TableColumn column : columns) {
+            if (column instanceof TableColumn.Attribute(AttributeScope scope, _, _)
+                    && scope == AttributeScope.SPAN) {
+                spanAttributes.put(FlatColumns.name(column).orElseThrow(), column);
+            }
             FlatColumns.name(column)
                     .ifPresentOrElse(
                             name -> Collections.addAll(names, name, FlatColumns.pagesOf(name)),
@@ -61,6 +71,23 @@ public final class FlatQuery {
         }
         return Optional.of(new FlatQuery(plans, columns, axis))
                 .filter(query -> FlatColumns.OF_TRACES.containsAll(query.traceColumns));
+    }
+
+    /**
+     * The conditions of a pipeline of filters that dictionaries decide, for {@link
+     * FlatScan#traces}; empty if it has none.
+     */
+    public static Optional<FlatQuery> ofConditions(Pipeline filter) {
+        List<QueryPlan> plans = List.of(QueryPlan.of(filter, Dialect.REFERENCE));
+        List<TableColumn> columns = RowFilter.columns(RowFilter.of(plans)).toList();
+        return columns.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new FlatQuery(plans, columns, Optional.empty()));
+    }
+
+    /** The column of the block that can stand in for one of {@link #names}. */
+    Optional<TableColumn> substitute(String name) {
+        return Optional.ofNullable(spanAttributes.get(name));
     }
 
     RowFilter filter() {

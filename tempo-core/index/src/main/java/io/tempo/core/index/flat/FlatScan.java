@@ -35,6 +35,8 @@ public final class FlatScan {
     private final FlatDirectory directory;
     private final FlatPages pages;
     private final RowFilter.Bound filter;
+    private final Set<String> names;
+    private final List<TableColumn> substitutes;
 
     private FlatScan(FlatQuery query, TraceTable rowGroup, FlatDirectory directory, FlatPages pages)
             throws IOException {
@@ -42,14 +44,22 @@ public final class FlatScan {
         this.rowGroup = rowGroup;
         this.directory = directory;
         this.pages = pages;
+        this.names = new HashSet<>(query.names());
+        this.substitutes =
+                names.stream()
+                        .filter(name -> !directory.covers(name))
+                        .flatMap(name -> query.substitute(name).stream())
+                        .toList();
+        if (!substitutes.isEmpty()) {
+            names.add(FlatColumns.POSITION);
+        }
         List<IndexPage> all = pagesOf(-1);
         pages.fetch(FlatPages.bytes(pages.reads(all)) <= SMALL_BYTES ? all : pagesOf(0));
         this.filter = query.filter().bind(pages);
-        pages.fetch(pagesOf(filter.chunks()));
     }
 
     /**
-     * Fetches all pages that a query needs of the index, and verifies their checksums.
+     * Fetches the dictionaries that a query needs of the index, and verifies their checksums.
      *
      * @param file the index of the block alone
      * @param rowGroup all traces of the row group with that {@code number}
@@ -74,17 +84,52 @@ public final class FlatScan {
         } finally {
             gate.afterRead();
         }
-        return query.names().stream().allMatch(directory::covers)
+        return query.names().stream()
+                        .allMatch(
+                                name ->
+                                        directory.covers(name)
+                                                || (directory.has(FlatColumns.POSITION)
+                                                        && query.substitute(name).isPresent()))
                 ? Optional.of(
                         new FlatScan(
                                 query, rowGroup, directory, new FlatPages(file, directory, gate)))
                 : Optional.empty();
     }
 
+    /**
+     * Fetches the other pages, before {@link #forEach} or {@link #traces}; throws as {@link #open}.
+     */
+    public void fetch() throws IOException {
+        pages.fetch(pagesOf(filter.chunks()));
+    }
+
+    /** The attributes of the query that have too many values for the table. The block has them. */
+    public List<TableColumn> substitutes() {
+        return substitutes;
+    }
+
+    /** A guess from the dictionaries at how many rows pass the filter. */
+    public double expectedRows() {
+        return spans() * filter.share();
+    }
+
+    /** The traces of the row group that have a span which may pass the filter. */
+    public BitSet traces() {
+        BitSet found = new BitSet();
+        for (int chunk : chunks(filter.chunks()).toArray()) {
+            BitSet rows = filter.rows().apply(chunk);
+            if (!rows.isEmpty()) {
+                int[] traces = pages.traces(chunk);
+                rows.stream().forEach(row -> found.set(traces[row]));
+            }
+        }
+        return found;
+    }
+
     /** The query's dictionaries, and its pages of some chunks. */
     private List<IndexPage> pagesOf(long chunks) {
         Set<IndexPage> needed = new HashSet<>();
-        for (String name : query.names()) {
+        for (String name : names) {
             directory.dictionary(name).ifPresent(needed::add);
             chunks(chunks).forEach(chunk -> directory.numbers(name, chunk).ifPresent(needed::add));
         }
@@ -108,6 +153,10 @@ public final class FlatScan {
                     TraceTable.NumberField.TRACE_START,
                     TraceTable.NumberField.TRACE_DURATION);
         }
+        if (!substitutes.isEmpty()) {
+            columns.add(TableColumn.Derived.STRUCTURE);
+            columns.addAll(substitutes);
+        }
         if (spans() > 0) {
             rowGroup.readAhead(columns);
         }
@@ -118,9 +167,9 @@ public final class FlatScan {
         return chunks(filter.chunks()).mapToLong(pages::rows).sum();
     }
 
-    /** Bytes read of the index and the block so far. */
+    /** Bytes read of the index so far. */
     public long bytesRead() {
-        return pages.bytesRead() + rowGroup.bytesRead();
+        return pages.bytesRead();
     }
 
     /** Heap bytes of a batch, about. */

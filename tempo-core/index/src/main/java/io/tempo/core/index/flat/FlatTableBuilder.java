@@ -33,12 +33,15 @@ import java.util.function.IntUnaryOperator;
 final class FlatTableBuilder {
 
     private static final int MAX_COLUMNS = 1000;
-    private static final int MAX_VALUES = 1 << 13;
+    private static final int MAX_VALUES = 1 << 15;
 
     /** A field has few values if they are at most this many, or if they repeat this often. */
     private static final int FEW_VALUES = 256;
 
     private static final int FEW_REPEATS = 8;
+
+    /** An attribute that at most one span in so many has is small, even if no value repeats. */
+    private static final int SPARSE = 64;
 
     /** Nearly all queries need these. */
     private static final Set<String> REQUIRED =
@@ -81,6 +84,7 @@ final class FlatTableBuilder {
         add(FlatColumns.DURATION, pages(StoredPage.EMPTY));
         addTraces(table);
         addStarts(table);
+        addPositions(table);
         // Made last, but stored beside the columns that it is read with.
         add(FlatColumns.RESOURCE, List.of());
         FlatColumns.INTRINSICS.entrySet().stream()
@@ -105,6 +109,16 @@ final class FlatTableBuilder {
             }
         }
         add(FlatColumns.TRACE, pages(StoredPage.EMPTY));
+    }
+
+    private void addPositions(TraceTable table) {
+        int[] first = table.traceSpanStart();
+        for (int trace = 0; trace < table.traceCount(); trace++) {
+            for (int span = first[trace]; span < first[trace + 1]; span++) {
+                numbers[order.rowOf(span)] = (long) span - first[trace];
+            }
+        }
+        add(FlatColumns.POSITION, pages(StoredPage.EMPTY));
     }
 
     private void addStarts(TraceTable table) {
@@ -161,7 +175,9 @@ final class FlatTableBuilder {
     }
 
     private List<StoredPage> spanAttribute(AttributeEntries entries) {
-        int maxValues = Math.clamp(entries.count() / FEW_REPEATS, FEW_VALUES, MAX_VALUES);
+        boolean isSparse = entries.count() <= numbers.length / SPARSE;
+        int maxValues =
+                Math.clamp(entries.count() / (isSparse ? 1 : FEW_REPEATS), FEW_VALUES, MAX_VALUES);
         DictionaryBuilder values =
                 new DictionaryBuilder(entries.strings(), entries.elements(), maxValues);
         Arrays.fill(numbers, 0);
@@ -252,7 +268,11 @@ final class FlatTableBuilder {
     private void add(String name, List<StoredPage> pages) {
         columns.put(name, pages);
         bytes += bytesOf(name);
-        while (bytes > maxBytes) {
+        trim(maxBytes);
+    }
+
+    private void trim(long limit) {
+        while (bytes > limit) {
             String largest =
                     columns.keySet().stream()
                             .max(Comparator.comparingDouble(this::cost))
@@ -264,8 +284,11 @@ final class FlatTableBuilder {
 
     /** The bytes of a column, divided by the share of queries that need it, roughly. */
     private double cost(String name) {
+        boolean isAttribute = name.startsWith("span.") || name.startsWith("resource.");
         return bytesOf(name)
-                / (REQUIRED.contains(name) ? 1 : name.equals(FlatColumns.DURATION) ? 0.5 : 0.02);
+                / (REQUIRED.contains(name)
+                        ? 1
+                        : name.equals(FlatColumns.DURATION) ? 0.5 : isAttribute ? 0.01 : 0.05);
     }
 
     private long bytesOf(String name) {
@@ -273,10 +296,12 @@ final class FlatTableBuilder {
     }
 
     /**
-     * Writes the pages; returns where they are. One read gets all dictionaries, or a small tier.
+     * Writes the pages, within a limit in bytes; returns where they are. One read gets all
+     * dictionaries, or a small tier.
      */
-    FlatDirectory write(IndexWriter out) throws IOException {
+    FlatDirectory write(IndexWriter out, long limit) throws IOException {
         addResources();
+        trim(limit);
         Map<String, List<IndexPage>> written = new LinkedHashMap<>();
         writeUpTo(1, written, out);
         for (int end : order.tierEnds()) {

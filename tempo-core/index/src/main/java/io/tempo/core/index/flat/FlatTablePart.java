@@ -18,6 +18,9 @@ public final class FlatTablePart implements IndexPart {
 
     private static final double SHARE_OF_BLOCK = 0.1;
 
+    /** The table may grow by this factor into what the needles leave of their share. */
+    private static final double MAX_GROWTH = 1.5;
+
     /** Added to that share, so that small blocks have a table too. */
     private static final int LEAST_BYTES = 16 << 10;
 
@@ -40,11 +43,15 @@ public final class FlatTablePart implements IndexPart {
         double traceBytes = (double) block.meta().size() / Math.max(1, block.meta().totalObjects());
         return new Builder() {
             private FlatTableBuilder current;
+            private long share;
 
             @Override
             public void add(int rowGroup, TraceTable table) {
-                long share = (long) (SHARE_OF_BLOCK * traceBytes * table.traceCount());
-                current = new FlatTableBuilder(table, LEAST_BYTES + Math.min(share, memoryBytes));
+                share = (long) (SHARE_OF_BLOCK * traceBytes * table.traceCount());
+                current =
+                        new FlatTableBuilder(
+                                table,
+                                LEAST_BYTES + Math.min((long) (MAX_GROWTH * share), memoryBytes));
             }
 
             @Override
@@ -55,7 +62,9 @@ public final class FlatTablePart implements IndexPart {
 
             @Override
             public void endRowGroup(IndexWriter out) throws IOException {
-                out.headPage(DIRECTORIES, current.write(out).encode());
+                out.headPage(
+                        DIRECTORIES,
+                        current.write(out, LEAST_BYTES + share + out.unusedBytes()).encode());
                 current = null;
             }
 

@@ -21,6 +21,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 
 /**
  * The conditions of a query that the codes of a row decide. The engine evaluates each on a
@@ -88,6 +89,7 @@ sealed interface RowFilter {
                 .filter(
                         column ->
                                 columns.size() == 1
+                                        && FlatColumns.name(column).isPresent()
                                         && (column instanceof TableColumn.Attribute
                                                 || FlatColumns.INTRINSICS.containsKey(column)));
     }
@@ -95,13 +97,22 @@ sealed interface RowFilter {
     /** Evaluates the conditions on the dictionaries of a table. */
     Bound bind(FlatPages pages);
 
+    /** The columns that a filter tests. */
+    static Stream<TableColumn> columns(RowFilter filter) {
+        return switch (filter) {
+            case Junction junction -> junction.operands.stream().flatMap(RowFilter::columns);
+            case OfColumn test -> Stream.of(test.column);
+        };
+    }
+
     /**
      * The filter for one table.
      *
      * @param chunks that may have passing rows, as {@link Dictionary#chunks}
+     * @param share of the rows of these chunks that pass, if all codes are equally frequent
      * @param rows those of a chunk that pass, in a new set
      */
-    record Bound(long chunks, IntFunction<BitSet> rows) {}
+    record Bound(long chunks, double share, IntFunction<BitSet> rows) {}
 
     /** All of some conditions, or any of them. */
     record Junction(boolean all, List<RowFilter> operands) implements RowFilter {
@@ -112,8 +123,13 @@ sealed interface RowFilter {
                     bound.stream()
                             .mapToLong(Bound::chunks)
                             .reduce(all ? -1 : 0, (a, b) -> all ? a & b : a | b);
+            double share =
+                    bound.stream()
+                            .mapToDouble(Bound::share)
+                            .reduce(all ? 1 : 0, all ? Math::min : Double::sum);
             return new Bound(
                     chunks,
+                    share,
                     chunk -> {
                         BitSet rows = new BitSet();
                         rows.set(0, pages.rows(chunk), all);
@@ -130,6 +146,9 @@ sealed interface RowFilter {
         @Override
         public Bound bind(FlatPages pages) {
             String name = FlatColumns.name(column).orElseThrow();
+            if (!pages.covers(name)) {
+                return ALL.bind(pages);
+            }
             Dictionary dictionary = pages.dictionary(name);
             Bits passing = Filters.evaluate(condition, table(dictionary)).candidates();
             byte[] passes = new byte[dictionary.size()];
@@ -139,7 +158,9 @@ sealed interface RowFilter {
                 chunks |= dictionary.chunks(code);
             }
             return new Bound(
-                    chunks, chunk -> rows(pages.ints(name, chunk), pages.rows(chunk), passes));
+                    chunks,
+                    (double) passing.count() / passes.length,
+                    chunk -> rows(pages.ints(name, chunk), pages.rows(chunk), passes));
         }
 
         private RowTable table(Dictionary dictionary) {

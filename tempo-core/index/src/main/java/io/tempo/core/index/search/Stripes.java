@@ -21,6 +21,11 @@ public record Stripes(int from, int to) {
         }
     }
 
+    /** Whether their pages take less time to read than whole columns. */
+    public boolean areFew() {
+        return to - from <= COUNT / 3;
+    }
+
     /** The first row of these stripes in a row group of so many rows. */
     public int fromRow(int rows) {
         return firstRow(from, rows);

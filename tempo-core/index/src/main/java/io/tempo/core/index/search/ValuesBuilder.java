@@ -31,6 +31,9 @@ final class ValuesBuilder implements IndexPart.Builder {
     /** A needle is allowed for so many bytes of data, which keeps them at about 5% of a block. */
     private static final int DATA_BYTES_PER_NEEDLE = 40;
 
+    /** What a needle takes together with its copy in a day file. */
+    private static final int LEAST_NEEDLE_BYTES = 3;
+
     private static final int MIN_NEEDLES = 8192;
 
     /** Likewise a byte of listed values, which compress to about a third. */
@@ -118,6 +121,7 @@ final class ValuesBuilder implements IndexPart.Builder {
 
         long share =
                 block.meta().size() * table.traceCount() / Math.max(1, block.meta().totalObjects());
+        long before = needleCount;
         long allowed = Math.max(MIN_NEEDLES, share / DATA_BYTES_PER_NEEDLE);
         coverage.values().set(rowGroup, keepWithin(allowed - table.traceCount()));
         coverage.traceIds().set(rowGroup);
@@ -127,6 +131,8 @@ final class ValuesBuilder implements IndexPart.Builder {
             needles.add(Needles.of(hash, rowGroup, stripes.stripeOf(trace)));
         }
         addRun();
+        out.offerUnused(
+                LEAST_NEEDLE_BYTES * (share / DATA_BYTES_PER_NEEDLE - (needleCount - before)));
         table = null;
     }
 

@@ -122,7 +122,6 @@ final class FlatTableProperties {
                 .isTrue();
         for (String query :
                 List.of(
-                        "{ span.id != \"\" } | rate()",
                         "{ } >> { } | rate()",
                         "{ event:name = \"a\" } | rate()",
                         "{ parent.span.x = 1 } | rate()",
@@ -136,6 +135,17 @@ final class FlatTableProperties {
     }
 
     @Example
+    void takeAttributesWithManyValuesFromTheBlock() throws IOException {
+        write(spans(new Random(1), 500), 1 << 30);
+        assertThat(
+                        compare(
+                                "{ span.id =~ \".*7\" } | max_over_time(duration) by (span.id,"
+                                        + " name)",
+                                AXIS))
+                .isTrue();
+    }
+
+    @Example
     void anAttributeBeyondTheLimitIsNotTakenForAbsent() throws IOException {
         TestSpans spans = new TestSpans();
         for (int key = 1; key <= 1100; key++) {
@@ -146,7 +156,8 @@ final class FlatTableProperties {
         for (int key = 1; key <= 1100; key += 7) {
             compare("{ span.k" + key + " = \"v\" } | rate()", AXIS);
         }
-        assertThat(compare("{ span.absent = 1 } | rate()", AXIS)).isFalse();
+        assertThat(compare("{ span.absent = 1 } | rate()", AXIS)).as("the block is asked").isTrue();
+        assertThat(compare("{ resource.absent = 1 } | rate()", AXIS)).isFalse();
     }
 
     /** Returns how many metrics queries a flat table has answered. */
@@ -200,6 +211,9 @@ final class FlatTableProperties {
                     query.isEmpty()
                             ? Optional.empty()
                             : FlatScan.open(query.get(), index, g, table, ReadGate.OPEN);
+            if (scan.isPresent()) {
+                scan.get().fetch();
+            }
             scan.ifPresentOrElse(flat -> flat.forEach(visitor), () -> visitor.accept(table));
             spansRead += scan.map(FlatScan::spans).orElse(0L);
             used |= scan.isPresent();

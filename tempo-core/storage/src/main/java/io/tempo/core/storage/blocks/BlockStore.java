@@ -54,6 +54,9 @@ public final class BlockStore implements AutoCloseable {
     public static final String BLOOM_PREFIX = "bloom-";
     public static final String NO_COMPACT_FLAG = "nocompact.flg";
 
+    /** The index that lets queries skip or answer a block. Not of Tempo's format. */
+    public static final String SPAN_INDEX = "spans.idx";
+
     static final String TENANT_INDEX_PROTOBUF = "index.pb.zst";
     static final String TENANT_INDEX_JSON = "index.json.gz";
 
@@ -428,6 +431,7 @@ public final class BlockStore implements AutoCloseable {
                 String name = file.getFileName().toString();
                 if (name.startsWith(BLOOM_PREFIX)
                         || name.equals(INDEX)
+                        || name.equals(SPAN_INDEX)
                         || name.equals(NO_COMPACT_FLAG)) {
                     names.add(name);
                 }

@@ -12,7 +12,6 @@ import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.SpanRelations;
-import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.Static;
 
 import java.util.BitSet;
@@ -53,8 +52,7 @@ public final class LiteralSearch {
      */
     public static Optional<LiteralSearch> of(List<Pipeline> filters) {
         return filters.stream()
-                .map(filter -> ((SpansetFilter) filter.stages().getFirst()).expression())
-                .flatMap(filter -> SpanRelations.operands(filter, Operator.AND).stream())
+                .flatMap(filter -> SpanRelations.conditions(filter).stream())
                 .flatMap(condition -> ofCondition(condition).stream())
                 .max(Comparator.comparingInt(search -> search.length));
     }

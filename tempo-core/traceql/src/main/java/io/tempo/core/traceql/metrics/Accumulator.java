@@ -40,6 +40,11 @@ abstract sealed class Accumulator permits Counts, Extremes, Sums, Buckets, Sketc
     /** Adds a group of another accumulator of the same function to one of this. */
     abstract void add(int group, Accumulator other, int otherGroup);
 
+    /** Takes back the spans of a group of another one. No count falls below zero. */
+    void subtract(int group, Accumulator other, int otherGroup) {
+        throw new UnsupportedOperationException("only counts of spans can be subtracted");
+    }
+
     /** How many series there are. */
     abstract int size();
 

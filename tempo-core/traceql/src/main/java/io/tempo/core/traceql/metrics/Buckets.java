@@ -88,6 +88,16 @@ final class Buckets extends Accumulator {
     }
 
     @Override
+    void subtract(int group, Accumulator other, int otherGroup) {
+        Buckets theirs = (Buckets) other;
+        for (int e = 0; e < COUNT; e++) {
+            if (row(group, e) >= 0 && theirs.row(otherGroup, e) >= 0) {
+                grid.subtract(row(group, e), theirs.grid, theirs.row(otherGroup, e));
+            }
+        }
+    }
+
+    @Override
     int size() {
         return grid.rows();
     }

@@ -40,6 +40,11 @@ final class Counts extends Accumulator {
     }
 
     @Override
+    void subtract(int group, Accumulator other, int otherGroup) {
+        grid.subtract(group, ((Counts) other).grid, otherGroup);
+    }
+
+    @Override
     int size() {
         return grid.rows();
     }

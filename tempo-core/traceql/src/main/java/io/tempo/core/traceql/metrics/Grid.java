@@ -65,6 +65,17 @@ final class Grid {
         return row * intervals;
     }
 
+    /** Subtracts a row of another grid from one of this; no cell falls below zero. */
+    void subtract(int row, Grid other, int otherRow) {
+        for (int i = start(row), j = other.start(otherRow); i < start(row + 1); i++, j++) {
+            cells[i] = Math.max(0, cells[i] - other.cells[j]);
+        }
+    }
+
+    boolean isZero(int row) {
+        return Arrays.stream(cells, start(row), start(row + 1)).allMatch(cell -> cell == 0);
+    }
+
     /** A copy of a row. */
     double[] row(int row) {
         return Arrays.copyOfRange(cells, start(row), start(row) + intervals);

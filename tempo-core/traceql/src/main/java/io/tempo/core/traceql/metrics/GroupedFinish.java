@@ -49,6 +49,8 @@ final class GroupedFinish {
         List<KeyValue> labels = labels(key);
         String name = labels.isEmpty() ? function.function().word() : "";
         switch (accumulator) {
+            // All its spans were subtracted.
+            case Counts counts when !function.by().isEmpty() && counts.grid.isZero(group) -> {}
             case Counts counts -> {
                 double[] values = counts.grid.row(group);
                 if (isRate()) {
@@ -70,6 +72,7 @@ final class GroupedFinish {
                                     isAverage() ? sums.means(group) : sums.sums(group),
                                     exemplars(candidates)));
             case Buckets buckets -> addHistogram(labels, buckets, group, candidates);
+            case Sketches sketches when sketches.isEmpty(group) -> {}
             case Sketches sketches -> addQuantiles(labels, sketches, group, candidates);
         }
     }
@@ -134,7 +137,7 @@ final class GroupedFinish {
             List<ExemplarSet.Candidate> candidates) {
         for (int e = 0; e < Buckets.COUNT; e++) {
             int row = buckets.row(group, e);
-            if (row < 0) {
+            if (row < 0 || buckets.grid.isZero(row)) {
                 continue;
             }
             List<ExemplarSet.Candidate> own = new ArrayList<>();

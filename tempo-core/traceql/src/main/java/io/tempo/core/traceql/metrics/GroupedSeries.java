@@ -85,6 +85,13 @@ final class GroupedSeries extends UnitSeries {
         addExemplars(theirs);
     }
 
+    /** As {@link PartialSeries#subtract}. */
+    void subtract(GroupedSeries theirs) {
+        for (int g = 0; g < theirs.keys.size(); g++) {
+            accumulator.subtract(groupOf(theirs.keys.get(g)), theirs.accumulator, g);
+        }
+    }
+
     /** As {@link #group}; reserves the memory of a new key. */
     int groupOf(SeriesKey key) {
         if (!groups.containsKey(key)) {

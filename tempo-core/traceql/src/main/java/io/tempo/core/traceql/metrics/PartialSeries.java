@@ -53,6 +53,18 @@ public final class PartialSeries {
     }
 
     /**
+     * Takes back spans that were added before. Series without any spans are left out of the answer.
+     *
+     * @throws UnsupportedOperationException unless the query has only counts, histograms and
+     *     quantiles
+     */
+    public void subtract(PartialSeries other) {
+        for (int u = 0; u < units.size(); u++) {
+            ((GroupedSeries) units.get(u)).subtract((GroupedSeries) other.units.get(u));
+        }
+    }
+
+    /**
      * Begins to add spans that were counted earlier. Nothing else is added until that is finished.
      *
      * @param aggregation its place in {@link MetricsPlan#aggregations}

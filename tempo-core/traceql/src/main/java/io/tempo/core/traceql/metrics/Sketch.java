@@ -101,6 +101,20 @@ final class Sketch {
             return finish();
         }
 
+        /** A sketch without the values of another, whose scale is higher by some steps. */
+        byte[] subtract(byte[] sketch, byte[] other, int steps) {
+            Reader taken = new Reader(other);
+            int takenKey = nextKey(taken, steps);
+            for (Reader own = new Reader(sketch); own.next(); ) {
+                long left = own.count;
+                for (; takenKey <= own.key; takenKey = nextKey(taken, steps)) {
+                    left -= takenKey == own.key ? taken.count : 0;
+                }
+                add(own.key, Math.max(0, left));
+            }
+            return finish();
+        }
+
         private static int nextKey(Reader reader, int steps) {
             return reader.next() ? SketchKeys.coarser(reader.key, steps) : Integer.MAX_VALUE;
         }

@@ -113,6 +113,21 @@ final class Sketches extends Accumulator {
         }
     }
 
+    @Override
+    void subtract(int group, Accumulator other, int otherGroup) {
+        Sketches theirs = (Sketches) other;
+        lowerScale(theirs.scale);
+        for (int i = 0; i < intervals; i++) {
+            int cell = group * intervals + i;
+            byte[] taken = theirs.cells[otherGroup * intervals + i];
+            if (taken != null && cells[cell] != null) {
+                byte[] left = writer.subtract(cells[cell], taken, theirs.scale - scale);
+                set(cell, left);
+                cells[cell] = left.length == 0 ? null : left;
+            }
+        }
+    }
+
     private void add(int cell, byte[] sketch, int itsScale) {
         lowerScale(itsScale);
         byte[] own = cells[cell];
@@ -126,6 +141,11 @@ final class Sketches extends Accumulator {
         }
         memory.reserve(bytes - reservedBytes, groups);
         reservedBytes = bytes;
+    }
+
+    boolean isEmpty(int group) {
+        return Arrays.stream(cells, group * intervals, (group + 1) * intervals)
+                .allMatch(Objects::isNull);
     }
 
     private void set(int cell, byte[] sketch) {

@@ -1,19 +1,14 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.job;
 
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
-import io.tempo.querier.job.SeriesTask;
-import io.tempo.querier.job.Task;
 
 import java.util.List;
 import java.util.Optional;
 
 /** The result of a job, and for which tasks with the same key it holds. Immutable. */
-final class CachedResult {
+public final class CachedResult {
 
     private final long startNanos;
     private final long endNanos;
@@ -39,7 +34,7 @@ final class CachedResult {
      *
      * @param floorNanos the highest {@link io.tempo.querier.job.JobControl#floorNanos} of its job
      */
-    CachedResult(Task<?> task, JobResult result, long floorNanos) {
+    public CachedResult(Task<?> task, JobResult result, long floorNanos) {
         this.startNanos = task instanceof Task.OfTables<?> scan ? scan.startNanos() : 0;
         this.endNanos = task instanceof Task.OfTables<?> scan ? scan.endNanos() : 0;
         this.starts = result.starts();
@@ -55,7 +50,7 @@ final class CachedResult {
     }
 
     /** Whether a task has no window or the same one, or both windows hold all of the job's data. */
-    boolean holdsFor(Task<?> asked) {
+    public boolean holdsFor(Task<?> asked) {
         if (!(asked instanceof Task.OfTables<?> task)
                 || (task.startNanos() == startNanos && task.endNanos() == endNanos)) {
             return true;
@@ -71,12 +66,12 @@ final class CachedResult {
     }
 
     /** A search's answer may lack traces that rank below this; 0 if it lacks none. */
-    long floorNanos() {
+    public long floorNanos() {
         return floorNanos;
     }
 
     /** The result for a task that it {@linkplain #holdsFor holds for}. */
-    JobResult resultFor(Task<?> task) {
+    public JobResult resultFor(Task<?> task) {
         Answer answer =
                 switch (content) {
                     case Shared shared -> shared.answer;
@@ -89,7 +84,7 @@ final class CachedResult {
     }
 
     /** Heap bytes of the answer, roughly. */
-    long memoryBytes() {
+    public long memoryBytes() {
         return switch (content) {
             case EncodedSeries series -> series.bytes.length;
             case Shared shared -> shared.answer.memoryBytes();

@@ -1,0 +1,59 @@
+package io.tempo.core.split;
+
+import io.tempo.core.model.SeededHash;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+
+import java.util.List;
+
+/**
+ * Sorted trace ids in under five bytes each, so that those of an hour stay cached: a hash of each,
+ * and every 32nd id whole. An absent id is taken for a present one once in 10^8 times, which only
+ * makes a query look for a part in vain. Immutable.
+ */
+public final class Fingerprints {
+
+    private static final int FENCE_DISTANCE = 32;
+
+    private final int[] hashes;
+
+    /** The ids of the rows 0, 32, 64 and so on, and of the last row. */
+    private final TraceIds fences;
+
+    Fingerprints(TraceIds ids) {
+        hashes = new int[ids.size()];
+        TraceIds.Builder whole = new TraceIds.Builder();
+        for (int row = 0; row < hashes.length; row++) {
+            hashes[row] = hash(ids.get(row));
+            if (row % FENCE_DISTANCE == 0 || row == hashes.length - 1) {
+                whole.add(ids.get(row));
+            }
+        }
+        fences = whole.build();
+    }
+
+    static int hash(TraceId id) {
+        return SeededHash.of(id.high(), id.low());
+    }
+
+    /** By row; not to be changed. */
+    int[] hashes() {
+        return hashes;
+    }
+
+    /** Whether an id with the hash of a row sorts where that row is. */
+    boolean fits(int row, TraceId id) {
+        int before = row / FENCE_DISTANCE;
+        return fences.get(before).compareTo(id) <= 0
+                && fences.get(Math.min(before + 1, fences.size() - 1)).compareTo(id) >= 0;
+    }
+
+    /** The first id and the last; none if there are no rows. */
+    TraceIds ends() {
+        return fences.isEmpty() ? fences : TraceIds.of(List.of(fences.get(0), fences.last()));
+    }
+
+    long memoryBytes() {
+        return (long) Integer.BYTES * hashes.length + fences.memoryBytes();
+    }
+}

@@ -1,0 +1,86 @@
+package io.tempo.core.split;
+
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.IntPredicate;
+
+/** A hash table of runs of trace ids, which finds those that other runs have too. Immutable. */
+final class IdTable {
+
+    /** Heap bytes for each id, with the id itself. */
+    static final int ID_BYTES = 44;
+
+    private final List<TraceIds> runs;
+
+    /** The number of the first id of each run, and of all ids. */
+    private final int[] starts;
+
+    /** Open addressing: the hash in the upper half, the number of the id plus 1 in the lower. */
+    private final long[] slots;
+
+    /** A bit for each hash. Nearly all probes miss, and this fits the processor's cache. */
+    private final long[] present;
+
+    @FunctionalInterface
+    interface Matches {
+        void add(int run, TraceId id);
+    }
+
+    /** No run may be empty. */
+    IdTable(List<TraceIds> runs) {
+        this.runs = runs;
+        this.starts = new int[runs.size() + 1];
+        Arrays.setAll(starts, run -> run == 0 ? 0 : starts[run - 1] + runs.get(run - 1).size());
+        this.slots = new long[Integer.highestOneBit(3 * starts[runs.size()] + 8)];
+        this.present = new long[slots.length / 8];
+        int number = 0;
+        for (TraceIds run : runs) {
+            for (int row = 0; row < run.size(); row++) {
+                int hash = Fingerprints.hash(run.get(row));
+                int slot = hash & (slots.length - 1);
+                while (slots[slot] != 0) {
+                    slot = (slot + 1) & (slots.length - 1);
+                }
+                slots[slot] = (long) hash << Integer.SIZE | ++number;
+                present[(hash >>> 6) & (present.length - 1)] |= 1L << hash;
+            }
+        }
+    }
+
+    /** Whether it has an id from the first of some to the last. */
+    boolean overlaps(TraceIds ends) {
+        return !ends.isEmpty()
+                && runs.stream()
+                        .anyMatch(
+                                run ->
+                                        run.get(0).compareTo(ends.last()) <= 0
+                                                && run.last().compareTo(ends.get(0)) >= 0);
+    }
+
+    /** Reports the ids of the wanted runs that are among some fingerprints. */
+    void probe(Fingerprints other, IntPredicate wanted, Matches matches) {
+        int[] hashes = other.hashes();
+        for (int row = 0; row < hashes.length; row++) {
+            int hash = hashes[row];
+            if ((present[(hash >>> 6) & (present.length - 1)] & 1L << hash) == 0) {
+                continue;
+            }
+            for (int slot = hash & (slots.length - 1);
+                    slots[slot] != 0;
+                    slot = (slot + 1) & (slots.length - 1)) {
+                if ((int) (slots[slot] >>> Integer.SIZE) == hash) {
+                    int number = (int) slots[slot] - 1;
+                    int found = Arrays.binarySearch(starts, number);
+                    int run = found >= 0 ? found : -found - 2;
+                    TraceId id = runs.get(run).get(number - starts[run]);
+                    if (wanted.test(run) && other.fits(row, id)) {
+                        matches.add(run, id);
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package io.tempo.core.split;
+
+import io.tempo.core.model.TraceIds;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The traces that a block shares with others. That never changes, so it is cached with the block's
+ * columns.
+ *
+ * @param compared the blocks for which this is known
+ * @param byBlock only those that share any
+ */
+record SharedTraces(Set<UUID> compared, Map<UUID, TraceIds> byBlock) {
+
+    static final SharedTraces UNKNOWN = new SharedTraces(Set.of(), Map.of());
+
+    /** Empty if that block was not compared. */
+    Optional<TraceIds> with(UUID block) {
+        return compared.contains(block)
+                ? Optional.of(byBlock.getOrDefault(block, TraceIds.NONE))
+                : Optional.empty();
+    }
+
+    SharedTraces plus(SharedTraces more) {
+        Set<UUID> blocks = new HashSet<>(compared);
+        blocks.addAll(more.compared);
+        Map<UUID, TraceIds> traces = new HashMap<>(byBlock);
+        traces.putAll(more.byBlock);
+        return new SharedTraces(Set.copyOf(blocks), traces);
+    }
+
+    long memoryBytes() {
+        return 16L * compared.size()
+                + byBlock.values().stream().mapToLong(ids -> 100 + ids.memoryBytes()).sum();
+    }
+}

@@ -1,0 +1,103 @@
+package io.tempo.querier;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.search.IndexSearch;
+import io.tempo.core.index.search.Stripes;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.tasks.Warnings;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.Optional;
+
+/**
+ * The index of one block, as a job reads it. An index that cannot be read only means a scan. For
+ * one thread.
+ */
+final class BlockIndexReader {
+
+    private static final Warnings WARNINGS = new Warnings(BlockIndexReader.class);
+
+    private final IndexStore indexes;
+    private final BlockMeta block;
+    private final boolean isLocal;
+    private boolean isOpened;
+    private Optional<IndexFile> file = Optional.empty();
+
+    @FunctionalInterface
+    interface Read<T> {
+        Optional<T> from(IndexFile file) throws IOException;
+    }
+
+    private BlockIndexReader(IndexStore indexes, BlockMeta block, boolean isLocal) {
+        this.indexes = indexes;
+        this.block = block;
+        this.isLocal = isLocal;
+    }
+
+    static BlockIndexReader ofStored(IndexStore indexes, BlockMeta block) {
+        return new BlockIndexReader(indexes, block, false);
+    }
+
+    static BlockIndexReader ofLocal(BlockPart block) {
+        return new BlockIndexReader(IndexStore.of(block), block.meta(), true);
+    }
+
+    /** Empty if the block has no usable index. */
+    <T> Optional<T> read(Read<T> read) {
+        try {
+            if (!isOpened) {
+                isOpened = true;
+                file = open();
+            }
+            return file.isEmpty() ? Optional.empty() : read.from(file.get());
+        } catch (IOException e) {
+            file.ifPresent(damaged -> indexes.failed(damaged, e));
+            file = Optional.empty();
+            if (!Thread.currentThread().isInterrupted()) {
+                WARNINGS.warn(
+                        e.getClass(),
+                        "Reading an index failed, will scan its block: {}",
+                        e.getMessage());
+            }
+            return Optional.empty();
+        }
+    }
+
+    private Optional<IndexFile> open() throws IOException {
+        Optional<IndexEntry> entry =
+                isLocal
+                        ? Optional.empty()
+                        : indexes.catalog(new TenantId(block.tenantId()))
+                                .blockIndex(block.blockId());
+        if (entry.isEmpty()) {
+            entry = indexes.earlyIndex(block);
+        }
+        return entry.isEmpty()
+                ? Optional.empty()
+                : Optional.of(indexes.open(entry.get())).filter(own -> own.memberOf(block) == 0);
+    }
+
+    /**
+     * The rows of a row group in which a condition may hold; empty if there are none. For stored
+     * blocks the query-frontend has asked this already.
+     */
+    Optional<Stripes> matching(int rowGroup, Condition condition) {
+        return read(index -> Optional.of(matching(new IndexSearch(index), rowGroup, condition)))
+                .orElse(Optional.of(Stripes.ALL));
+    }
+
+    private static Optional<Stripes> matching(IndexSearch search, int rowGroup, Condition condition)
+            throws IOException {
+        BitSet one = new BitSet();
+        one.set(rowGroup);
+        return search.matching(one, IndexSearch.Window.NONE, condition).isEmpty()
+                ? Optional.empty()
+                : Optional.of(search.stripes(one, condition).getOrDefault(rowGroup, Stripes.ALL));
+    }
+}

@@ -1,0 +1,93 @@
+package io.tempo.querier;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.Scheduler;
+import com.google.common.primitives.Ints;
+
+import io.tempo.core.memory.MemoryPool;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.RecentPart;
+import io.tempo.core.traceql.metrics.PartialSeries;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.CachedResult;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.SeriesTask;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Function;
+
+/**
+ * The series of a live-store's local blocks, so that a repeated metrics query reads only new data.
+ * The query-frontend cannot cache these: it asks for all recent data in one job. Thread-safe.
+ */
+final class LocalSeries {
+
+    private static final int POOL_PART = 32;
+    private static final int ENTRY_BYTES = 500;
+
+    /** Nothing tells this cache of deleted blocks. Their results are never asked for again. */
+    private static final Duration LIFETIME = Duration.ofMinutes(2);
+
+    private final Cache<Key, CachedResult> results;
+
+    private record Key(UUID block, Object question) {}
+
+    LocalSeries(MemoryPool pool) {
+        results =
+                Caffeine.newBuilder()
+                        .maximumWeight(0)
+                        .weigher(
+                                (Key key, CachedResult result) ->
+                                        Ints.saturatedCast(
+                                                ENTRY_BYTES
+                                                        + key.question.toString().length()
+                                                        + result.memoryBytes()))
+                        .expireAfterAccess(LIFETIME)
+                        .scheduler(Scheduler.systemScheduler())
+                        .executor(Runnable::run)
+                        .build();
+        pool.addCache(
+                pool.capacity() / POOL_PART,
+                results.policy().eviction().orElseThrow()::setMaximum,
+                () -> results.estimatedSize() > 0);
+    }
+
+    /** The series of all parts; {@code scan} gives those of one part. */
+    JobResult of(
+            SeriesTask task,
+            List<RecentPart> parts,
+            JobResources job,
+            Function<RecentPart, JobResult> scan) {
+        PartialSeries all = task.plan().empty();
+        JobWork work = JobWork.NONE;
+        List<String> unreadable = new ArrayList<>();
+        for (RecentPart part : parts) {
+            JobResult result =
+                    part instanceof BlockPart ? cached(task, part, scan) : scan.apply(part);
+            all.add(task.answerOf(result).series());
+            job.hold(all.memoryBytes());
+            work = work.plus(result.work());
+            unreadable.addAll(result.work().unreadable());
+        }
+        return new JobResult(new Answer.Series(all), work.withUnreadable(unreadable));
+    }
+
+    private JobResult cached(
+            SeriesTask task, RecentPart block, Function<RecentPart, JobResult> scan) {
+        Key key = new Key(block.blockId(), task.key());
+        CachedResult known = results.getIfPresent(key);
+        if (known != null && known.holdsFor(task)) {
+            return known.resultFor(task);
+        }
+        JobResult result = scan.apply(block);
+        if (result.work().unreadable().isEmpty()) {
+            results.put(key, new CachedResult(task, result, 0));
+        }
+        return result;
+    }
+}

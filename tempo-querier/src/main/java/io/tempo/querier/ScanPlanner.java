@@ -1,0 +1,206 @@
+package io.tempo.querier;
+
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.index.flat.FlatQuery;
+import io.tempo.core.index.flat.FlatScan;
+import io.tempo.core.index.rows.Filters;
+import io.tempo.core.memory.Purpose;
+import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.search.SearchRequest;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.SpanRelations;
+import io.tempo.core.traceql.engine.PlanColumns;
+import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.TableVisitor;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceSubset;
+
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/**
+ * Chooses how a job reads a row group. It begins with the rarest condition, so that other columns
+ * are read only for its traces. For one thread.
+ *
+ * <ol>
+ *   <li>The flat table answers, if it has all columns.
+ *   <li>A few traces are read, if the flat table finds them for one of the query's filters, or the
+ *       one column of an attribute with many values does, or the time range.
+ *   <li>The flat table answers, with the attributes that it lacks from the block.
+ *   <li>The row group is scanned.
+ * </ol>
+ */
+final class ScanPlanner {
+
+    /** Traces are few if they are at most one in so many. */
+    private static final int FEW = 8;
+
+    private final Task.OfTables<?> task;
+    private final JobResources job;
+    private final PartTests partTests;
+    private final SearchStats stats;
+    private final Optional<FlatQuery> flatQuery;
+    private final List<Pipeline> filters;
+    private final List<Optional<FlatQuery>> flatFilters;
+
+    /** A way to read a row group; {@code step} says it for {@code explain}. */
+    sealed interface Plan {
+        String step();
+    }
+
+    record Flat(FlatScan scan, String step) implements Plan {}
+
+    record Few(BitSet traces, String step) implements Plan {}
+
+    record Scan(String step) implements Plan {}
+
+    /** The flat table's view of one of the {@link #filters}. */
+    private record Probe(int filter, FlatScan scan) {}
+
+    ScanPlanner(
+            Task.OfTables<?> task,
+            TraceSubset subset,
+            JobResources job,
+            PartTests partTests,
+            SearchStats stats) {
+        this.task = task;
+        this.job = job;
+        this.partTests = partTests;
+        this.stats = stats;
+        this.flatQuery = task.flatQuery().filter(_ -> subset.sample().isAll());
+        this.filters = PartTests.pipelinesOf(task);
+        this.flatFilters = filters.stream().map(FlatQuery::ofConditions).toList();
+    }
+
+    /**
+     * Plans the row group with that {@code number}, of which {@code table} has all traces.
+     *
+     * @throws java.io.UncheckedIOException if the block cannot be read
+     */
+    Plan plan(BlockIndexReader index, int number, TraceTable table, TableVisitor<?> visitor) {
+        if (!task.usesIndex()) {
+            return new Scan("scanned: index=false");
+        }
+        Function<FlatQuery, Optional<FlatScan>> open =
+                query -> index.read(file -> FlatScan.open(query, file, number, table, job));
+        Optional<FlatScan> flat = flatQuery.flatMap(open);
+        if (flat.isPresent() && flat.get().substitutes().isEmpty() && fetch(index, flat.get())) {
+            return new Flat(flat.get(), JobWork.FLAT_TABLE);
+        }
+        // Tags are taken from dictionaries, which also have the values of other traces.
+        if (task instanceof SearchTask
+                || (task instanceof SeriesTask && !visitor.dependsOnParts())) {
+            List<Probe> probes =
+                    IntStream.range(0, filters.size())
+                            .boxed()
+                            .flatMap(
+                                    i ->
+                                            flatFilters
+                                                    .get(i)
+                                                    .flatMap(open)
+                                                    .map(scan -> new Probe(i, scan))
+                                                    .stream())
+                            .sorted(Comparator.comparingDouble(probe -> probe.scan.expectedRows()))
+                            .toList();
+            Optional<Few> few =
+                    byFlatTable(index, probes, table)
+                            .or(() -> byAttribute(probes, table))
+                            .or(() -> byTime(table));
+            probes.forEach(probe -> stats.add(0, 0, probe.scan.bytesRead()));
+            if (few.isPresent()) {
+                return few.get();
+            }
+        }
+        if (flat.isPresent() && fetch(index, flat.get())) {
+            return new Flat(flat.get(), "answered from the flat table and attributes of the block");
+        }
+        return new Scan("scanned: no flat table has its columns or a rare condition");
+    }
+
+    private static boolean fetch(BlockIndexReader index, FlatScan scan) {
+        return index.read(
+                        _ -> {
+                            scan.fetch();
+                            return Optional.of(scan);
+                        })
+                .isPresent();
+    }
+
+    private Optional<Few> byFlatTable(
+            BlockIndexReader index, List<Probe> probes, TraceTable table) {
+        for (Probe probe : probes) {
+            if (probe.scan.expectedRows() <= table.traceCount() && fetch(index, probe.scan)) {
+                BitSet traces = probe.scan.traces();
+                partTests.addFilter(probe.filter, table, traces);
+                if (areFew(traces, table)) {
+                    return Optional.of(new Few(traces, "narrowed by the flat table"));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** An attribute that the flat table lacks has many values, so each of them is likely rare. */
+    private Optional<Few> byAttribute(List<Probe> probes, TraceTable table) {
+        for (Probe probe : probes) {
+            for (FieldExpression condition : SpanRelations.conditions(filters.get(probe.filter))) {
+                if (condition
+                                instanceof
+                                FieldExpression.BinaryOperation(
+                                        Operator operator,
+                                        FieldExpression.Attribute field,
+                                        _,
+                                        _)
+                        && operator == Operator.EQUAL
+                        && probe.scan.substitutes().containsAll(PlanColumns.of(field))) {
+                    MatchingTraces test =
+                            MatchingTraces.of(Filters.plan(List.of(condition)).pipeline());
+                    table.readAhead(test.columns(table));
+                    job.begin(Purpose.SCAN, 0);
+                    BitSet traces = test.find(table);
+                    partTests.addFilter(probe.filter, table, traces);
+                    if (areFew(traces, table)) {
+                        return Optional.of(new Few(traces, "narrowed by " + field.text()));
+                    }
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<Few> byTime(TraceTable table) {
+        Bounds all = table.bounds(NumberField.TRACE_START).orElse(new Bounds(0, 0));
+        double shared =
+                (double) Math.min(all.max(), task.endNanos())
+                        - Math.max(all.min(), task.startNanos());
+        if (shared <= 0 || shared * FEW > (double) all.max() - all.min()) {
+            return Optional.empty();
+        }
+        table.readAhead(List.of(NumberField.TRACE_START, NumberField.TRACE_DURATION));
+        long[] starts = table.numbers(NumberField.TRACE_START);
+        long[] durations = table.numbers(NumberField.TRACE_DURATION);
+        SearchRequest window =
+                new SearchRequest(task.startNanos(), task.endNanos(), 0, job::isCancelled);
+        BitSet traces = new BitSet();
+        IntStream.range(0, table.traceCount())
+                .filter(trace -> window.overlaps(starts[trace], durations[trace]))
+                .forEach(traces::set);
+        return Optional.of(new Few(traces, "narrowed by the time range"))
+                .filter(_ -> areFew(traces, table));
+    }
+
+    private static boolean areFew(BitSet traces, TraceTable table) {
+        return traces.cardinality() <= table.traceCount() / FEW;
+    }
+}

@@ -1,0 +1,143 @@
+package io.tempo.querier.frontend;
+
+import static io.tempo.querier.frontend.CutTraces.MINUTE;
+import static io.tempo.querier.frontend.CutTraces.START;
+import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.testing.Ownerships;
+import io.tempo.core.testing.TestSpans;
+import io.tempo.core.traceql.metrics.MetricsRequest;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.ScanScheduler;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.remote.Wire;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+import java.io.IOException;
+import java.math.BigInteger;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+
+/** How queries read a block whose index came with it, and is in no catalog. */
+final class NewBlocksTest {
+
+    private static final int TRACES = 20_000;
+
+    enum Where {
+        STORED,
+        LOCAL,
+        IN_LIVE_STORE
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theRarestConditionComesFirstAndRepeatedQueriesReadNothing(Where where) throws Exception {
+        try (IndexKit.Server server = kit(where).server()) {
+            Map<String, String> steps =
+                    Map.of(
+                            "{ name = `pay` } | rate() by (status)", "answered from the flat table",
+                            "{ span.order = `o-77` } | max_over_time(duration)",
+                                    "narrowed by span.order",
+                            "{ span.order =~ `o-7.*` } | rate() by (name)",
+                                    "answered from the flat table and attributes of the block",
+                            "{ name = `order` } >> { status = error } | rate()",
+                                    "narrowed by the flat table");
+            for (Map.Entry<String, String> query : steps.entrySet()) {
+                MetricsAnswer first = metrics(server, query.getKey());
+                assertThat(first.work().work().steps())
+                        .as(query.getKey())
+                        .containsOnlyKeys(query.getValue());
+                assertThat(values(first))
+                        .isNotEmpty()
+                        .isEqualTo(values(metrics(server, query.getKey() + " with (index=false)")));
+                if (!query.getKey().contains(">>")) {
+                    MetricsAnswer again = metrics(server, query.getKey());
+                    assertThat(again.work().work().bytes()).isZero();
+                    assertThat(values(again)).isEqualTo(values(first));
+                }
+            }
+            SearchAnswer failed = search(server, "{ status = error }", 10 * MINUTE);
+            assertThat(failed.traces()).hasSize(4);
+            assertThat(failed.work().work().spans()).isEqualTo(8);
+
+            SearchAnswer brief = search(server, "{ }", MINUTE / 60);
+            assertThat(brief.traces()).hasSize(50);
+            assertThat(brief.work().work().steps()).containsOnlyKeys("narrowed by the time range");
+            assertThat(search(server, "{ span.order = `o-0` }", 10 * MINUTE).work().work().bytes())
+                    .isZero();
+        }
+    }
+
+    private static IndexKit kit(Where where) throws IOException {
+        Random random = new Random(1);
+        TestSpans spans = new TestSpans();
+        for (int trace = 1; trace <= TRACES; trace++) {
+            long id = random.nextLong();
+            long root = random.nextLong();
+            long start = START + trace * 20_000_000L - 100;
+            spans.begin(id, root, 0)
+                    .name("order")
+                    .time(start, random.nextInt(100))
+                    .attribute("order", "o-" + trace)
+                    .attribute("token", new BigInteger(800, random).toString(32))
+                    .end();
+            spans.begin(id, random.nextLong(), root)
+                    .name("pay")
+                    .status(trace % 5_000 == 0 ? 2 : 0, "")
+                    .time(start, 1)
+                    .end();
+        }
+        IndexKit kit = new IndexKit();
+        kit.resultCacheBytes = 1 << 24;
+        BlockPart block = kit.writeRecent(spans.columns());
+        kit.indexes.indexNewBlock(block.meta(), IndexKit.MEMORY_BYTES);
+        if (where == Where.IN_LIVE_STORE) {
+            kit.recent = new RecentSource.Partitions(() -> Ownerships.withoutOwners(2));
+            kit.liveStores =
+                    Wire.to(
+                            new WholeTraceProperties.LiveStores(
+                                    List.of(block), ScanScheduler.standalone()));
+        } else {
+            kit.live.add(block.meta());
+        }
+        if (where == Where.LOCAL) {
+            kit.recent =
+                    new RecentSource.InProcess(
+                            _ -> new FixedView(Set.of(block.blockId()), List.of(block), () -> {}));
+        }
+        return kit;
+    }
+
+    private static MetricsAnswer metrics(IndexKit.Server server, String query)
+            throws InterruptedException {
+        MetricsRequest request =
+                new MetricsRequest(
+                        TimeAxis.range(START, START + 10 * MINUTE, MINUTE), false, 10, 1L << 30);
+        return server.frontend.metrics(
+                FrontendKit.query(), new SeriesTask(query, request), 0, unwanted());
+    }
+
+    private static List<String> values(MetricsAnswer answer) {
+        return answer.series().stream()
+                .map(series -> series.labels() + Arrays.toString(series.values()))
+                .toList();
+    }
+
+    private static SearchAnswer search(IndexKit.Server server, String query, long nanos)
+            throws InterruptedException {
+        SearchTask task =
+                new SearchTask(
+                        new SearchTask.Question.TraceQlQuery(query),
+                        new SearchTask.Limits(START, START + nanos, 100, 0, 1L << 30));
+        return server.frontend.search(FrontendKit.query(), task, unwanted());
+    }
+}
