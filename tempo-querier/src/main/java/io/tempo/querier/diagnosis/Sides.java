@@ -1,6 +1,5 @@
 package io.tempo.querier.diagnosis;
 
-
 import io.tempo.querier.frontend.SampleExtent;
 
 /**

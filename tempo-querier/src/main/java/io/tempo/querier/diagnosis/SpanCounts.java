@@ -33,7 +33,7 @@ record SpanCounts(Map<Stratum, double[]> steps, List<String> warnings) {
     private static final int MAX_SERIES = 20_000;
     private static final String TOO_MANY =
             "There are too many span names to count them all, so rare errors may be missing. Choose"
-                + " a shorter time or a narrower query.";
+                    + " a shorter time or a narrower query.";
     private static final String WEIGHTED = " with (extrapolate=true)";
     private static final String OUTCOME = "span:outcome";
 

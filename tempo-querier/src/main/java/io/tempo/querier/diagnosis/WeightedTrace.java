@@ -1,6 +1,5 @@
 package io.tempo.querier.diagnosis;
 
-
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceRequest;

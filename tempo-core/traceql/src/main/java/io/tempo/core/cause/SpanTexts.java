@@ -1,6 +1,5 @@
 package io.tempo.core.cause;
 
-
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.Texts;
 import io.tempo.core.columns.TraceTable;
