@@ -170,6 +170,7 @@ test('a flame graph merges equal calls, and makes room for parallel ones', () =>
 
 function detailsWith(values: Record<string, string>): Details {
   return {
+    start: 0n,
     id: '',
     kind: 3,
     message: '',

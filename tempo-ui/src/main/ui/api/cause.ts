@@ -13,15 +13,17 @@ export interface ErrorOrigin {
   waitingFor?: string;
   /** Whether the trace leaves open if it made the request fail. */
   uncertain?: boolean;
+  /** Of a cause: the errors from the top of the trace down to this one, each distinct text once. */
+  chain?: ErrorOrigin[];
 }
 
 /** What the server concludes about the errors of a trace. */
 export interface Diagnosis {
   /** Present only if the trace has errors. */
-  outcome?: 'failed' | 'refused' | 'handled' | 'undecided';
-  /** The top span if the root is missing; the path if the name is only a method; the weight of a sampled trace. */
-  request?: { serviceName?: string; name?: string; path?: string; adjustedCount?: number };
-  /** Present only if the request failed or was refused. */
+  outcome?: 'failed' | 'refused' | 'cancelled' | 'handled' | 'undecided';
+  /** The top span if the root is missing; the path and route if the name is only a method; the weight of a sampled trace. */
+  request?: { serviceName?: string; name?: string; path?: string; operation?: string; adjustedCount?: number };
+  /** Present only if the request failed, was refused or was cancelled. */
   cause?: ErrorOrigin;
   /** The first few other origins. */
   otherErrors?: ErrorOrigin[];

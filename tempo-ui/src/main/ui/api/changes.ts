@@ -1,6 +1,6 @@
 import type { Range } from '../state/range';
 import { askJson } from './client';
-import type { Example, Sample } from './errors';
+import type { Example, Impact, Sample } from './errors';
 
 /** The whole traces that a query finds in a range. */
 export interface Side {
@@ -26,6 +26,10 @@ export interface Finding {
   query: string;
   example: Example | null;
   baselineExample: Example | null;
+  /** What its slow or failed calls have in common, against the other calls of the operation. */
+  shared: Impact['fields'];
+  /** Whether it was the same before the selected time. */
+  usual: boolean;
 }
 
 /** Means per request. */

@@ -30,8 +30,16 @@ const NO_ROOT = '<root span not yet received>';
 /** What a trace is called. The top span stands for a missing root. */
 export function requestOf({ rootServiceName, rootTraceName, request }: FoundTrace): { service: string; name: string } {
   const [service = '', name] =
-    rootServiceName === NO_ROOT ? [request?.serviceName, request?.name] : [rootServiceName, rootTraceName];
-  return { service, name: [name, request?.path].filter(Boolean).join(' ') };
+    request?.name || rootServiceName === NO_ROOT
+      ? [request?.serviceName, request?.name]
+      : [rootServiceName, rootTraceName];
+  return {
+    service,
+    name:
+      request?.operation && !request.operation.includes('/')
+        ? request.operation
+        : [name, request?.path].filter(Boolean).join(' '),
+  };
 }
 
 export interface SearchAnswer {

@@ -32,7 +32,12 @@ export function Failure({ origin, label }: { origin: ErrorOrigin; label?: string
 
 /** The label of a trace's cause or first error. */
 export function outcomeLabel({ outcome }: Diagnosis): string | undefined {
-  return outcome && { failed: undefined, refused: 'Refused', handled: 'Handled', undecided: 'Effect unknown' }[outcome];
+  return (
+    outcome &&
+    { failed: undefined, refused: 'Refused', cancelled: 'Cancelled', handled: 'Handled', undecided: 'Effect unknown' }[
+      outcome
+    ]
+  );
 }
 
 /** The name of an exception's type without its package. */
@@ -42,5 +47,5 @@ export function simpleName(type: string): string {
 
 /** The name of an operation with the host that it called, unless the message names that. */
 export function withPeer(name: string, peer = '', message = ''): string {
-  return message.includes(peer) ? name : `${name} → ${peer}`;
+  return message.includes(peer) ? name : `${name} to ${peer}`;
 }

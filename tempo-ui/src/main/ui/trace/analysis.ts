@@ -35,6 +35,8 @@ export class Analysis {
   /** Only for a file. */
   private spansOfFile: OtlpTrace | undefined;
   private readonly details = new Map<string, Details>();
+  /** Other spans with the id and kind of one of these, also by their start. */
+  private readonly attempts = new Map<string, Details>();
 
   /** Loads the outline of a trace, as the server sends it in protobuf. */
   open(outline: Uint8Array): Trace {
@@ -90,13 +92,20 @@ export class Analysis {
 
   private addDetails(trace: OtlpTrace): void {
     for (const details of detailsIn(trace)) {
-      this.details.set(`${details.id} ${details.kind}`, details);
+      const key = `${details.id} ${details.kind}`;
+      const earlier = this.details.get(key);
+      if (earlier && earlier.start !== details.start) {
+        this.attempts.set(`${key} ${earlier.start}`, earlier);
+      }
+      this.details.set(key, details);
     }
   }
 
   /** Undefined until it has been added. */
   detailsOf(place: number): Details | undefined {
-    return this.details.get(`${idOf(this.trace, place)} ${this.trace.kind[place]}`);
+    const { kind, start, from } = this.trace;
+    const key = `${idOf(this.trace, place)} ${kind[place]}`;
+    return this.attempts.get(`${key} ${start + BigInt(Math.round(from[place] ?? 0))}`) ?? this.details.get(key);
   }
 
   /**
@@ -129,7 +138,7 @@ export class Analysis {
     const wanted = new Set(Array.from(spans.start, (_, i) => keyOf(spans.ids, i, spans.kind[i]!)));
     const places: number[] = [];
     for (let place = 0; wanted.size > 0 && place < count; place++) {
-      if (wanted.delete(keyOf(ids, place, kind[place]!))) {
+      if (wanted.has(keyOf(ids, place, kind[place]!))) {
         places.push(place);
       }
     }

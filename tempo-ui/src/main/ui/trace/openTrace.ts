@@ -72,10 +72,18 @@ export class OpenTrace {
 
   /** Why the request failed, and which other errors it had. */
   async diagnosis(signal: AbortSignal): Promise<Diagnosis> {
-    if (!this.trace.status.includes(ERROR)) {
+    // Spans can fail without the status error, but a large trace is not read again only to find out.
+    if (this.trace.count > SEARCHABLE && !this.trace.status.includes(ERROR)) {
       return {};
     }
     return this.isFile ? diagnosisOfSpans(await this.analyst.otlp(), signal) : diagnosisOf(this.id, signal);
+  }
+
+  /** The positions of the spans that the server finds to have failed although their status does not say so. */
+  async otherFailures({ outcome }: Diagnosis, signal: AbortSignal): Promise<Int32Array> {
+    return outcome && !this.isFile && this.hasValues
+      ? this.find('{ span:outcome = "failed" && status != error }', signal)
+      : new Int32Array();
   }
 
   /** Whether the browser can hold the values of all spans. */

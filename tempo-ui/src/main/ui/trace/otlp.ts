@@ -4,6 +4,8 @@ import type { Outline } from './outline';
 
 /** The parts of a span that the trace's outline omits. */
 export interface Details {
+  /** Unix nanoseconds. It tells apart the attempts of a call that share an id. */
+  start: bigint;
   id: string;
   kind: number;
   /** The status message. */
@@ -81,7 +83,9 @@ function numberIn(value: string | number | undefined, prefix: string, names: str
 export const kindOf = (span: OtlpSpan) => numberIn(span.kind, 'SPAN_KIND_', KIND_NAMES);
 export const statusOf = (span: OtlpSpan) => numberIn(span.status?.code, 'STATUS_CODE_', STATUS_NAMES);
 
-const startOf = (span: OtlpSpan) => BigInt(span.startTimeUnixNano ?? 0);
+/** A time before 1970, which is a huge unsigned number, counts as none. */
+const timeOf = (nanos: string | number) => (BigInt.asIntN(64, BigInt(nanos)) < 0n ? 0n : BigInt(nanos));
+const startOf = (span: OtlpSpan) => timeOf(span.startTimeUnixNano ?? 0);
 
 export function resourceSpansIn(trace: OtlpTrace): ResourceSpans[] {
   return trace.resourceSpans ?? trace.batches ?? trace.trace?.resourceSpans ?? [];
@@ -100,6 +104,7 @@ function spansIn(trace: OtlpTrace): Received[] {
 
 export function detailsIn(trace: OtlpTrace): Details[] {
   return spansIn(trace).map(({ span, resource, scope }) => ({
+    start: startOf(span),
     id: idIn(span.spanId),
     kind: kindOf(span),
     message: span.status?.message ?? '',
@@ -140,7 +145,7 @@ export function outlineOf(traces: OtlpTrace, id: string): Outline {
   wanted.sort((a, b) => (a.start < b.start ? -1 : a.start > b.start ? 1 : 0));
   const start = wanted.find((one) => one.start > 0n)?.start ?? 0n;
   // As in the server's outline, a span without a start begins with the trace, and does not make it longer.
-  const durations = wanted.map((one) => Math.max(0, Number(BigInt(one.span.endTimeUnixNano ?? 0) - one.start)));
+  const durations = wanted.map((one) => Math.max(0, Number(timeOf(one.span.endTimeUnixNano ?? 0) - one.start)));
   const length = wanted.reduce(
     (most, one, i) => (one.start < start ? most : Math.max(most, Number(one.start - start) + durations[i]!)),
     0,

@@ -63,7 +63,7 @@ export function CallTree({ changes: { tree, findings, omittedNodes } }: { change
                       </button>
                     )}
                     <Service name={node.service || 'unnamed'} />{' '}
-                    {visible(node.peer ? `${node.operation} → ${node.peer}` : node.operation)}
+                    {visible(node.peer ? `${node.operation} to ${node.peer}` : node.operation)}
                     {node.depth === 0 && (
                       <span class="hint">{` ${node.baseline?.requests ?? 0} → ${count(node.current?.requests ?? 0, 'trace')}`}</span>
                     )}

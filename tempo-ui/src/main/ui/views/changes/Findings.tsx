@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 
 import type { Changes, Finding, Side } from '../../api/changes';
 import { visible } from '../../api/values';
+import { amount, shortened } from '../../parts/format';
 import { linkTo } from '../../state/url';
 
 const AT_FIRST = 5;
@@ -14,8 +15,8 @@ const KINDS: Record<Finding['kind'], string> = {
   fewer_errors: 'Fewer errors',
 };
 
-export function isWorse({ kind }: Finding): boolean {
-  return kind === 'errors' || kind === 'slower' || kind === 'more_calls';
+export function isWorse({ kind, usual }: Finding): boolean {
+  return !usual && (kind === 'errors' || kind === 'slower' || kind === 'more_calls');
 }
 
 /** The differences in words, each with the way to its traces. */
@@ -40,10 +41,12 @@ export function Findings({
     <>
       <ol class="findings">
         {findings.slice(0, all ? undefined : AT_FIRST).map((finding) => {
-          const { kind, text, query, example, baselineExample } = finding;
+          const { kind, text, query, example, baselineExample, shared, usual } = finding;
           return (
             <li class={isWorse(finding) ? 'worse' : 'better'}>
-              <span class="kind">{KINDS[kind]}</span>
+              <span class="kind" title={usual ? 'It was the same before the selected time' : undefined}>
+                {usual ? 'Always so' : KINDS[kind]}
+              </span>
               <b>{visible(text)}</b>
               <span class="links">
                 {example && (
@@ -61,6 +64,19 @@ export function Findings({
                 )}
                 <a href={linkTo({ ...times, q: query })}>Traces</a>
               </span>
+              {shared.length > 0 && (
+                <p class="shared">
+                  {shared.map(
+                    ({ key, values: [first] }) =>
+                      first && (
+                        <span>
+                          <code>{visible(`${key} = ${shortened(first.value, 80)}`)}</code>
+                          {` in ${amount(first.share, 'share')} of the ${kind === 'errors' ? 'failed' : 'slow'} calls, ${amount(first.othersShare ?? 0, 'share')} of the others`}
+                        </span>
+                      ),
+                  )}
+                </p>
+              )}
             </li>
           );
         })}

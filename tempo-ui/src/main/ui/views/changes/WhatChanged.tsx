@@ -53,7 +53,7 @@ function Comparison({ address, range }: { address: View; range: Range }) {
   return (
     <>
       <SideChoice view={view} range={range} releases={releases} />
-      <SidesChart view={view} range={range} sides={sides} releases={releases.value ?? []} />
+
       {!value && running && (
         <p class="loading older" role="status">
           Comparing …
@@ -62,23 +62,26 @@ function Comparison({ address, range }: { address: View; range: Range }) {
       {failure !== undefined && <Problem failure={failure} />}
       <Warnings texts={value?.changes.warnings} />
       {value && (
-        <div class={running ? 'comparison older' : 'comparison'}>
+        <div class={running ? 'comparison verdicts older' : 'comparison verdicts'}>
           <div class="sides" role="status">
             <SideSummary look="selected" name="Current" figures={value.changes.current} />
             <SideSummary look="others" name="Baseline" figures={value.changes.baseline} />
           </div>
-          {isComparable && (
-            <>
-              <Findings changes={value.changes} current={value.sides.current} />
-              {/* After a pipeline, TraceQL reaches only the selected spans, and not the rest of their traces. */}
-              {value.overlap && hasPipe(value.sides.current.query) ? (
-                <p class="hint">Attributes are compared only for a query that is a list of conditions.</p>
-              ) : (
-                <DifferingAttributes {...value} view={view} />
-              )}
-              <CallTree key={JSON.stringify(value.sides)} changes={value.changes} />
-            </>
+          {(isComparable || value.changes.findings.length > 0) && (
+            <Findings changes={value.changes} current={value.sides.current} />
           )}
+        </div>
+      )}
+      <SidesChart view={view} range={range} sides={sides} releases={releases.value ?? []} />
+      {isComparable && (
+        <div class={running ? 'comparison older' : 'comparison'}>
+          {/* After a pipeline, TraceQL reaches only the selected spans, and not the rest of their traces. */}
+          {value.overlap && hasPipe(value.sides.current.query) ? (
+            <p class="hint">Attributes are compared only for a query that is a list of conditions.</p>
+          ) : (
+            <DifferingAttributes {...value} view={view} />
+          )}
+          <CallTree key={JSON.stringify(value.sides)} changes={value.changes} />
         </div>
       )}
     </>

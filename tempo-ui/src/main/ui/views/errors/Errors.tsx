@@ -42,13 +42,15 @@ export function Errors() {
             <p role="status">
               <b>{`${about}${count(value.failedRequests, 'request')} failed`}</b>
               {value.refusedRequests > 0 && ` · ${about}${value.refusedRequests.toLocaleString('en')} refused`}
+              {value.cancelledRequests > 0 && ` · ${about}${value.cancelledRequests.toLocaleString('en')} cancelled`}
               {value.undecidedRequests > 0 &&
                 ` · ${about}${value.undecidedRequests.toLocaleString('en')} with errors of unknown effect`}
               {value.handledRequests > 0 &&
-                ` · ${about}${value.handledRequests.toLocaleString('en')} handled their errors`}
-              {` · ${count(value.groups.length + value.omittedGroups, 'kind')} of error`}
+                ` · ${about}${value.handledRequests.toLocaleString('en')} had only handled errors`}
+              {value.pendingRequests > 0 && ` · ${value.pendingRequests.toLocaleString('en')} still arriving`}
+              {` · ${about && 'at least '}${count(value.groups.length + value.omittedGroups, 'kind')} of error`}
               {value.omittedGroups > 0 && `, the first ${value.groups.length} are listed`}
-              {about && ` · from a sample of ${count(value.sample.traces, 'trace')}`}
+              {about && ` · reasons from a sample of ${count(value.sample.traces, 'trace')}`}
             </p>
           </div>
           <ol class={running ? 'error-groups older' : 'error-groups'}>
@@ -61,7 +63,7 @@ export function Errors() {
       {value?.groups.length === 0 && !running && (
         <div class="nothing">
           <h1>No errors in this time</h1>
-          <p>No span of the traces that match has the status error.</p>
+          <p>No span of the traces that match has failed, was refused or was cancelled.</p>
         </div>
       )}
     </>
@@ -71,11 +73,21 @@ export function Errors() {
 function Group({ group, query, range, view }: { group: ErrorGroup; query: string; range: Range; view: View }) {
   const spans = { since: view.since, start: view.start, end: view.end, q: group.query };
   const isOpen = view.group === group.id;
-  const others = { refused: group.refused, 'of unknown effect': group.undecided, handled: group.handled };
+  const others = {
+    refused: group.refused,
+    cancelled: group.cancelled,
+    'of unknown effect': group.undecided,
+    handled: group.handled,
+  };
   return (
-    <li class={group.handled < group.requests ? '' : 'handled'}>
+    <li class={group.trend || group.handled < group.requests ? '' : 'handled'}>
       <div class="about">
         <h2>
+          {group.trend && (
+            <span class="rising" title="Compared with the time before">
+              {group.trend}
+            </span>
+          )}
           <a href={linkTo(spans)} title={visible(group.exceptionType) || 'Show their traces'}>
             {group.exceptionType && <strong>{`${visible(simpleName(group.exceptionType))} `}</strong>}
             {visible(shortened(group.message, 240)) || (group.exceptionType ? '' : 'No message')}
@@ -94,13 +106,17 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
           </button>
         </p>
       </div>
-      <a class="total" href={linkTo(spans)} title="Show their traces">
+      <a
+        class="total"
+        href={linkTo(spans)}
+        title="Requests with this error, by what it did to them. A request can have several errors."
+      >
         {group.failed > 0 && <b class="wrongs">{`${group.failed.toLocaleString('en')} failed`}</b>}
         {Object.entries(others).map(
           ([outcome, requests]) => requests > 0 && <span>{`${requests.toLocaleString('en')} ${outcome}`}</span>,
         )}
       </a>
-      <Trend counts={group.counts} />
+      <Trend counts={group.counts} range={range} />
       <dl>
         <dt>First</dt>
         <dd>{time(group.firstUnixMs)}</dd>
@@ -121,13 +137,20 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
 }
 
 /** A bar for each step of the range. */
-function Trend({ counts }: { counts: number[] }) {
+function Trend({ counts, range }: { counts: number[]; range: Range }) {
   const most = Math.max(...counts);
   return (
-    <svg class="trend" viewBox={`0 0 ${counts.length} 100`} preserveAspectRatio="none" aria-hidden="true">
-      {counts.map(
-        (requests, step) => requests > 0 && <rect x={step} width={0.8} y={92 - (92 * requests) / most} height={100} />,
-      )}
-    </svg>
+    <div>
+      <svg class="trend" viewBox={`0 0 ${counts.length} 100`} preserveAspectRatio="none" aria-hidden="true">
+        {counts.map(
+          (requests, step) =>
+            requests > 0 && <rect x={step} width={0.8} y={92 - (92 * requests) / most} height={100} />,
+        )}
+      </svg>
+      <p class="trend-axis">
+        <span>{time(1000 * range.start)}</span>
+        <span>{time(1000 * range.end)}</span>
+      </p>
+    </div>
   );
 }

@@ -1,6 +1,7 @@
 import { requestOf, type FoundTrace } from '../../api/search';
 import { hue } from '../../parts/colour';
 import { duration } from '../../parts/format';
+import { rangeOf } from '../../state/range';
 import type { View } from '../../state/url';
 import { rowsFor } from './density';
 import { DurationChart } from './DurationChart';
@@ -14,9 +15,11 @@ const COLUMNS = 60;
  * as text.
  */
 export function Scatter({ traces, view, ...chosen }: { traces: FoundTrace[]; view: View } & Chosen) {
+  const range = rangeOf(view);
   const dots = traces.map((trace) => ({
     trace,
-    at: startMillis(trace),
+    // One wrong clock can put the start of a trace far before the time that it was found in.
+    at: Math.max(1000 * range.start, startMillis(trace)),
     nanos: Math.max(1000, nanosOf(trace)),
     failed: hasFailed(trace),
   }));

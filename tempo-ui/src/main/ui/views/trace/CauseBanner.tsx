@@ -1,8 +1,10 @@
 import type { Diagnosis } from '../../api/cause';
-import { Failure, outcomeLabel } from '../../parts/Failure';
-import { count } from '../../parts/format';
+import { visible } from '../../api/values';
+import { Failure, outcomeLabel, simpleName } from '../../parts/Failure';
+import { count, shortened } from '../../parts/format';
+import { Service } from '../../parts/Parts';
 
-/** Why the request failed; or, more quietly, its first error. The other errors unfold below it. */
+/** Why the request failed; or, more quietly, its first error. Below it are the chain of errors and the other errors. */
 export function CauseBanner({ diagnosis, onSelect }: { diagnosis: Diagnosis; onSelect(spanId: string): void }) {
   const { cause, otherErrors = [], otherErrorCount = 0 } = diagnosis;
   const first = cause ?? otherErrors[0];
@@ -12,10 +14,29 @@ export function CauseBanner({ diagnosis, onSelect }: { diagnosis: Diagnosis; onS
   const others = otherErrors.filter((origin) => origin !== first);
   return (
     <>
-      <button type="button" class={cause ? 'cause' : 'cause handled'} onClick={() => onSelect(first.spanID)}>
+      <button
+        type="button"
+        class={diagnosis.outcome === 'handled' ? 'cause handled' : 'cause'}
+        onClick={() => onSelect(first.spanID)}
+      >
+        {diagnosis.outcome === 'failed' && <b aria-hidden="true">Cause</b>}
         <Failure origin={first} label={outcomeLabel(diagnosis)} />
         <kbd title="The key that goes there">e</kbd>
       </button>
+      {cause?.chain && (
+        <ol class="error-chain" aria-label="Errors from the top of the trace to the cause">
+          {cause.chain.map(({ spanID, serviceName, name, exceptionType = '', message = '' }, i, chain) => (
+            <li>
+              <button type="button" title={visible(`${name ?? ''}: ${message}`)} onClick={() => onSelect(spanID)}>
+                <Service name={serviceName || 'unnamed'} /> {/* The banner already has the text of the last one. */}
+                {visible(
+                  i === chain.length - 1 ? (name ?? '') : shortened(`${simpleName(exceptionType)} ${message}`, 160),
+                )}
+              </button>
+            </li>
+          ))}
+        </ol>
+      )}
       {others.length > 0 && (
         <details class="other-errors">
           <summary>{`and ${count(cause ? otherErrorCount : otherErrorCount - 1, 'other error')}`}</summary>

@@ -91,8 +91,16 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
     [trace, folding, only, matches],
   );
   const window = useMemo(() => windowOf(view.zoom, trace.duration), [trace, view.zoom]);
-  const errors = useMemo(() => errorsIn(trace), [trace]);
+
   const { value: diagnosis = {}, failure: undiagnosed } = useAnswer((signal) => open.diagnosis(signal), [open]);
+  const { value: failed } = useAnswer(
+    async (signal) => ({ trace, places: await open.otherFailures(diagnosis, signal) }),
+    [open, diagnosis.outcome],
+  );
+  const errors = useMemo(
+    () => Int32Array.from(new Set([...errorsIn(trace), ...(failed?.trace === trace ? failed.places : [])])).sort(),
+    [trace, failed],
+  );
   const origin = diagnosis.cause ?? diagnosis.otherErrors?.[0];
   // The rows do not wait for the annotations, and render without them if they cannot be read.
   const { value: annotated } = useAnswer(async () => ({ trace, annotations: await open.annotations() }), [open]);

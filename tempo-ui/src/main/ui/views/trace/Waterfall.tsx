@@ -4,7 +4,7 @@ import { visible } from '../../api/values';
 import { count, duration } from '../../parts/format';
 import { currentSettings } from '../../state/settings';
 import type { Annotation, Annotations } from '../../trace/annotations';
-import { after, endOf, ERROR, positionIn, type Trace } from '../../trace/model';
+import { after, endOf, positionIn, type Trace } from '../../trace/model';
 import type { Folding, Rows } from '../../trace/rows';
 import { Bar, Beside, JoinedParts, Took } from './Bars';
 import { SpanTree, type SpanRow, type Window } from './SpanTree';
@@ -40,7 +40,7 @@ export function Waterfall(props: Props) {
       title="Time"
       first={matches[0]}
       stateOf={(row) =>
-        `${countOf(matches, row) > 0 ? 'match' : ''} ${row.run < 0 && trace.status[row.place] === ERROR ? 'failed' : ''}`
+        `${countOf(matches, row) > 0 ? 'match' : ''} ${row.run < 0 && errors[positionIn(errors, row.place)] === row.place ? 'failed' : ''}`
       }
       marksOf={(row) => (
         <>

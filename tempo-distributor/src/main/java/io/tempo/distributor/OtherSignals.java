@@ -17,6 +17,9 @@ import java.util.Optional;
  */
 final class OtherSignals {
 
+    private static final String EXCEPTIONS_IN_LOGS =
+            ". If your SDK records exceptions as logs, add its log processor"
+                    + " event_to_span_event_bridge/development to keep them in the traces";
     private static final String GRPC_PREFIX = "/opentelemetry.proto.collector.";
 
     private OtherSignals() {}
@@ -30,8 +33,12 @@ final class OtherSignals {
                 RequestException refusal =
                         new RequestException(
                                 Status.Code.UNIMPLEMENTED,
-                                "%s: this server stores traces, not %s. Set OTEL_%s_EXPORTER=none, or send them elsewhere"
-                                        .formatted(path, signal, signal.toUpperCase(Locale.ROOT)));
+                                "%s: this server stores traces, not %s. Set OTEL_%s_EXPORTER=none, or send them elsewhere%s"
+                                        .formatted(
+                                                path,
+                                                signal,
+                                                signal.toUpperCase(Locale.ROOT),
+                                                signal.equals("logs") ? EXCEPTIONS_IN_LOGS : ""));
                 return Optional.of(
                         grpc ? RawUnaryGrpcService.failure(refusal) : overHttp(request, refusal));
             }

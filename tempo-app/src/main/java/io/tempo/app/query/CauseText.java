@@ -11,6 +11,7 @@ import io.tempo.core.tempopb.TraceCause;
 import io.tempo.querier.job.TraceColumns;
 
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,20 +31,29 @@ final class CauseText {
                 trace.path("otherErrorCount").asInt());
     }
 
-    /** For a trace in the JSON form of {@code tempopb.Trace}; empty if it has no errors. */
-    static Optional<String> of(JsonNode trace) throws OtlpException {
+    /**
+     * For a trace in the JSON form of {@code tempopb.Trace}, with the errors above the cause; empty
+     * if it has no errors.
+     */
+    static List<String> of(JsonNode trace) throws OtlpException {
         TraceDetails details =
                 TraceColumns.detailsOf(
                         OtlpJson.toProtobuf(trace.toString().getBytes(StandardCharsets.UTF_8)));
-        return line(
-                details.outcome().word(),
-                details.cause().filter(TraceCause::getUncertain).isPresent(),
-                details.cause().map(CauseText::error),
-                details.otherErrors().stream().findFirst().map(CauseText::error),
-                details.otherErrorCount());
+        Optional<String> line =
+                line(
+                        details.outcome().word(),
+                        details.cause().filter(TraceCause::getUncertain).isPresent(),
+                        details.cause().map(CauseText::error),
+                        details.otherErrors().stream().findFirst().map(CauseText::error),
+                        details.otherErrorCount());
+        Stream<String> above =
+                details.cause().stream()
+                        .flatMap(cause -> cause.getChainList().reversed().stream().skip(1))
+                        .map(link -> "  led to: " + Cells.clean(error(link)));
+        return Stream.concat(line.stream(), above).toList();
     }
 
-    /** An error in words; any part may be "". */
+    /** An error in words, with the type without its package; any part may be "". */
     static String error(
             String service,
             String name,
@@ -68,7 +78,10 @@ final class CauseText {
             Optional<String> cause,
             Optional<String> other,
             int others) {
-        String label = outcome.equals("refused") ? outcome : uncertain ? "probable cause" : "cause";
+        String label =
+                outcome.matches("refused|cancelled")
+                        ? outcome
+                        : uncertain ? "probable cause" : "cause";
         return cause.map(text -> label + ": " + text + more(others))
                 .or(() -> other.map(text -> outcome + ": " + text + more(others - 1)))
                 .map(Cells::clean);

@@ -36,25 +36,37 @@ final class ChangesText {
                                     .formatted(
                                             finding.path("service").asText(),
                                             example.path("traceID").asText())));
+            finding.path("shared")
+                    .forEach(field -> out.println("    " + share(field, "other calls")));
+            if (finding.path("usual").asBoolean()) {
+                out.println("    always so: it was the same before this time");
+            }
         }
         printOmitted(answer.path("omittedFindings"), "smaller change", out);
         for (JsonNode field : answer.path("attributes")) {
-            JsonNode value = field.at("/values/0");
             out.println(
-                    Cells.clean(
-                            "differs in %s: %s = %s in %s (baseline %s)"
-                                    .formatted(
-                                            field.path("service").asText(),
-                                            field.path("key").asText(),
-                                            value.path("value").asText(),
-                                            percent(value.path("share")),
-                                            percent(value.path("othersShare")))));
+                    "differs in "
+                            + Cells.clean(field.path("service").asText())
+                            + ": "
+                            + share(field, "baseline"));
         }
         if (withTree && !answer.path("tree").isEmpty()) {
             out.println();
             tree(answer.path("tree"), terminal).print(terminal, out);
             printOmitted(answer.path("omittedNodes"), "shorter call", out);
         }
+    }
+
+    private static String share(JsonNode field, String others) {
+        JsonNode value = field.at("/values/0");
+        return Cells.clean(
+                "%s = %s in %s (%s %s)"
+                        .formatted(
+                                field.path("key").asText(),
+                                value.path("value").asText(),
+                                percent(value.path("share")),
+                                others,
+                                percent(value.path("othersShare"))));
     }
 
     private static void printOmitted(JsonNode count, String noun, PrintWriter out) {
@@ -96,7 +108,7 @@ final class ChangesText {
                             + node.path("service").asText()
                             + " "
                             + node.path("operation").asText()
-                            + (peer.isEmpty() ? "" : " → " + peer);
+                            + (peer.isEmpty() ? "" : " to " + peer);
             table.add(
                     plain(operation, terminal),
                     plain(

@@ -81,18 +81,32 @@ final class ErrorsCommand extends ApiCommand {
                     group.path("undecided").asText(),
                     Times.seconds(group.path("lastUnixMs").asLong() * 1_000_000, terminal.zone()),
                     group.at("/roots/0/operation").asText());
-            table.addLine("  " + error(group));
+            String trend = group.path("trend").asText();
+            long cancelled = group.path("cancelled").asLong();
+            table.addWrapped(
+                    "  "
+                            + (trend.isEmpty() ? "" : "[" + trend + "] ")
+                            + error(group)
+                            + (cancelled == 0 ? "" : " (" + cancelled + " cancelled)"),
+                    terminal.width());
         }
         table.print(terminal, out);
         out.printf(
-                "%n%s failed, %d refused, %d had only handled errors, %d undecided%n",
+                "%n%s failed, %d refused, %d had only handled errors, %d undecided, %d cancelled%n",
                 Quantity.count(answer.path("failedRequests").asLong(), "request"),
                 answer.path("refusedRequests").asLong(),
                 answer.path("handledRequests").asLong(),
-                answer.path("undecidedRequests").asLong());
+                answer.path("undecidedRequests").asLong(),
+                answer.path("cancelledRequests").asLong());
+        if (answer.path("pendingRequests").asLong() > 0) {
+            out.println(
+                    Quantity.count(answer.path("pendingRequests").asLong(), "request")
+                            + " in no group yet: spans are still arriving");
+        }
         if (answer.at("/sample/sampled").asBoolean()) {
             out.printf(
-                    "estimated from a sample of %d traces%n", answer.at("/sample/traces").asInt());
+                    "all failed spans were counted; their reasons are from a sample of %d traces%n",
+                    answer.at("/sample/traces").asInt());
         }
         if (answer.path("omittedGroups").asInt() > 0) {
             out.println(

@@ -39,7 +39,8 @@ final class SearchText {
                     matched(trace),
                     trace.at("/request/serviceName").asText(trace.path("rootServiceName").asText()),
                     requestName(trace));
-            CauseText.ofMatch(trace).ifPresent(line -> table.addLine("  " + line));
+            CauseText.ofMatch(trace)
+                    .ifPresent(line -> table.addWrapped("  " + line, terminal.width()));
             if (spans) {
                 for (JsonNode set : trace.path("spanSets")) {
                     addSpanSet(set, terminal, table);

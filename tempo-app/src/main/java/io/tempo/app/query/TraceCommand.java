@@ -14,6 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.io.PrintWriter;
+import java.util.List;
 
 /** {@code tempo query trace}. */
 @Command(
@@ -62,9 +63,13 @@ final class TraceCommand extends ApiCommand {
         }
         new Waterfall(terminal, out).print(TraceId.fromHex(id), new TraceTree(spans), maxSpans);
         // A filter may have removed the cause.
-        if (query == null && spans.failed() > 0) {
+        if (query == null) {
             try {
-                CauseText.of(answer.path("trace")).ifPresent(cause -> out.printf("%n%s%n", cause));
+                List<String> cause = CauseText.of(answer.path("trace"));
+                if (!cause.isEmpty()) {
+                    out.println();
+                    cause.forEach(out::println);
+                }
             } catch (OtlpException e) {
                 warn("cannot determine the cause: " + e.getMessage());
             }

@@ -40,6 +40,18 @@ public final class Table {
         rows.add(new String[] {Cells.clean(line)});
     }
 
+    /** As {@link #addLine}, but what does not fit continues on further lines, indented. */
+    public void addWrapped(String line, int width) {
+        String indent = "";
+        for (String rest = Cells.clean(line); !rest.isEmpty(); indent = GAP + GAP) {
+            int fits = Cells.cut(rest, Math.max(2, width - indent.length()), "").length();
+            int space = rest.lastIndexOf(' ', fits);
+            int end = fits < rest.length() && space > fits / 2 ? space : fits;
+            addLine(indent + rest.substring(0, end));
+            rest = rest.substring(end).stripLeading();
+        }
+    }
+
     public void print(Terminal terminal, PrintWriter out) {
         int[] widths = widths(terminal.width());
         String[] headings = columns.stream().map(Column::heading).toArray(String[]::new);

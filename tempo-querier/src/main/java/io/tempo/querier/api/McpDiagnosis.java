@@ -34,9 +34,9 @@ final class McpDiagnosis {
                 new Tool<>(
                         "get-errors",
                         "Says why requests fail: groups the errors of a time range by where they"
-                                + " began, and tells those that made requests fail from handled"
-                                + " ones. With group_id it says who is hit by one group: tenants,"
-                                + " users, versions and pods.",
+                            + " began, and tells those that made requests fail from handled ones."
+                            + " New and growing errors come first. With group_id it says who is hit"
+                            + " by one group: tenants, users, versions and pods.",
                         McpRange.arguments(
                                 query,
                                 Tool.Argument.optional(
@@ -47,11 +47,13 @@ final class McpDiagnosis {
                 new Tool<>(
                         "get-changes",
                         "Says what changed between two sets of traces: the operations that got"
-                                + " slower, fail more, or are called more or less often, the most"
-                                + " important first, each with the service that is most likely at"
-                                + " fault; and the attributes that differ, such as a version."
-                                + " Compares a time range with the time before, one version"
-                                + " with another, or slow or failed traces with the rest.",
+                            + " slower, fail more, or are called more or less often, the most"
+                            + " important first, each with the service that is most likely at"
+                            + " fault; and the attributes that differ, such as a version. A"
+                            + " finding's \"shared\" is what its slow or failed calls have in"
+                            + " common; \"usual\" means that they were always so. Compares a time"
+                            + " range with the time before, one version with another, or slow or"
+                            + " failed traces with the rest.",
                         McpRange.arguments(
                                 query,
                                 Tool.Argument.optional(

@@ -10,8 +10,8 @@ package io.tempo.querier.diagnosis;
  */
 record Operation(String service, String name, String peer, boolean isEdge) {
 
-    /** Such as "orders SELECT prices" or "payment POST → bank:443". */
+    /** Such as "orders SELECT prices" or "payment POST to bank:443". */
     String text() {
-        return (service + " " + name).strip() + (peer.isEmpty() ? "" : " → " + peer);
+        return (service + " " + name).strip() + (peer.isEmpty() ? "" : " to " + peer);
     }
 }

@@ -291,27 +291,44 @@ public final class TraceOutline {
         int n = 0;
         int[] table = new int[hasSeveralParts ? 4 * Integer.highestOneBit(count + 1) : 0];
         for (int row = 0; row < count; row++) {
-            if (!hasSeveralParts || own[ID][row] == 0 || isNew(row, table)) {
+            if (!hasSeveralParts || own[ID][row] == 0 || isNew(row, table, false)) {
                 rows[n++] = row;
             }
         }
         return n == count ? rows : Arrays.copyOf(rows, n);
     }
 
-    private boolean isNew(int row, int[] table) {
+    /** Further spans with one id are hashed with their start, so that they do not pile up. */
+    private boolean isNew(int row, int[] table, boolean byStart) {
         long id = own[ID][row];
         int kind = common(row, Column.KIND);
-        int slot = SeededHash.of(id, kind) & table.length - 1;
+        int slot = SeededHash.of(byStart ? id ^ own[START][row] : id, kind) & table.length - 1;
         while (table[slot] != 0) {
             int other = table[slot] - 1;
             if (own[ID][other] == id && common(other, Column.KIND) == kind) {
-                join(other, row);
-                return false;
+                if (!areAttempts(other, row)) {
+                    join(other, row);
+                    return false;
+                }
+                if (!byStart) {
+                    return isNew(row, table, true);
+                }
             }
             slot = slot + 1 & table.length - 1;
         }
         table[slot] = row + 1;
         return true;
+    }
+
+    /**
+     * Some agents give the attempts of a call one id. Parts of one span overlap, or lack a time.
+     */
+    private boolean areAttempts(int a, int b) {
+        long[] starts = own[START];
+        long[] durations = own[DURATION];
+        return Math.min(starts[a], starts[b]) > 0
+                && Math.min(durations[a], durations[b]) > 0
+                && (starts[a] + durations[a] <= starts[b] || starts[b] + durations[b] <= starts[a]);
     }
 
     /** Adds a later part of a span, or a repetition, to its first part. */

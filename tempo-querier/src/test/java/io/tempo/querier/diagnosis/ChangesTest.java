@@ -51,7 +51,7 @@ class ChangesTest {
     @Test
     void theTimeBetweenTwoServicesIsTheFaultOfTheCallee() throws Exception {
         assertThat(findings(usual(20).add(NOW, 20, page(5, 1, 200, 1))))
-                .containsExactly("b | web GET → b: 1 ms → 200 ms between the services");
+                .containsExactly("b | web GET to b: 1 ms → 200 ms between the services");
     }
 
     @Test
@@ -97,7 +97,7 @@ class ChangesTest {
         Call now = server("web", 5, client("web", 1).failing("refused")).failing("500");
         List<String> findings =
                 findings(new SpanSource().add(BEFORE, 20, before).add(NOW, 20, now));
-        assertThat(findings.getFirst()).isEqualTo("a | web GET → a: 0% → 100% failed");
+        assertThat(findings.getFirst()).isEqualTo("a | web GET to a: 0% → 100% failed");
         assertThat(findings).contains("web | b serve: 1 → 0 calls, −10 ms");
     }
 
@@ -291,7 +291,7 @@ class ChangesTest {
         assertThat(findings(before, now))
                 .containsExactly(
                         "stock | stock serve: 10 ms → 5000 ms",
-                        "stock | web GET → orders: 0% → 100% timed out");
+                        "stock | web GET to orders: 0% → 100% timed out");
     }
 
     @Test
@@ -305,7 +305,7 @@ class ChangesTest {
             source.add((i < 20 ? BEFORE : NOW) + i, 1, server("web", 5, call));
         }
         assertThat(findings(source))
-                .containsExactly("web | web GET /items?… → <ip>: 20 ms → 200 ms");
+                .containsExactly("web | web GET /items?… to <ip>: 20 ms → 200 ms");
     }
 
     @Test

@@ -135,7 +135,7 @@ class DiagnosisTest {
         assertThat(report.at("/findings/0/service").asText()).isEqualTo("payment");
         assertThat(report.at("/findings/0/text").asText())
                 .matches(
-                        "payment POST → bank.example: [\\d.]+% → [78]\\d% failed; \\d+ ms → 800"
+                        "payment POST to bank.example: [\\d.]+% → [78]\\d% failed; \\d+ ms → 800"
                                 + " ms");
         JsonNode node = report.path("tree").path(report.at("/findings/0/nodes/0").asInt());
         assertThat(node.at("/current/errorShare").asDouble()).isBetween(0.7, 0.9);
@@ -153,7 +153,7 @@ class DiagnosisTest {
                         .path("findings");
         assertThat(findings.findValuesAsText("service")).containsOnly("cart");
         assertThat(findings.at("/0/text").asText())
-                .matches("cart SELECT prices → cart-db: 1 → 2\\d calls, \\+1\\d\\d ms");
+                .matches("cart SELECT prices to cart-db: 1 → 2\\d calls, \\+1\\d\\d ms");
         assertThat(findings.at("/0/caller").asText()).isEqualTo("storefront");
     }
 

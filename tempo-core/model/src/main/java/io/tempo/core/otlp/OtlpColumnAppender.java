@@ -219,7 +219,9 @@ public final class OtlpColumnAppender {
             }
         }
         pending.flush(bytes);
-        out.spanTime(start, endNanos - start);
+        // Times before 1970, such as Go's zero time, arrive as huge unsigned numbers.
+        start = Math.max(0, start);
+        out.spanTime(start, Math.max(0, endNanos) - start);
         if (hasEvents) {
             out.rebaseEvents();
         }

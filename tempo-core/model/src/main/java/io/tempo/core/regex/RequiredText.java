@@ -20,9 +20,12 @@ public sealed interface RequiredText {
         return new RequiredTextScanner(pattern).pattern();
     }
 
-    /** A text of ASCII characters, in either case. */
+    /** A text of ASCII characters, in either case; the Turkish İ and ı count as i. */
     static RequiredText ignoringCase(String text) {
-        return new Literal(text, true);
+        RequiredText ascii = new Literal(text, true);
+        return text.indexOf('i') < 0 && text.indexOf('I') < 0
+                ? ascii
+                : new Any(List.of(ascii, new Literal("İ", false), new Literal("ı", false)));
     }
 
     /** All of some conditions; true if there are none. */

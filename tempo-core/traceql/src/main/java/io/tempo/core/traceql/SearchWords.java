@@ -236,8 +236,8 @@ public final class SearchWords {
     /** The words that a UTF-8 text contains, in either case and not inside a longer number. */
     public long inText(byte[] text, int offset, int length) {
         int end = offset + length;
-        for (int at = offset; !isAscii && at < end; at++) {
-            if (text[at] < 0) {
+        for (int at = offset; at < end; at++) {
+            if (text[at] < 0 && (!isAscii || foldsToAscii(text, at, end))) {
                 byte[] folded =
                         fold(new String(text, offset, length, StandardCharsets.UTF_8))
                                 .getBytes(StandardCharsets.UTF_8);
@@ -245,6 +245,12 @@ public final class SearchWords {
             }
         }
         return scan(text, offset, end);
+    }
+
+    /** Whether İ, ı, the long s or the Kelvin sign may begin at a byte. */
+    private static boolean foldsToAscii(byte[] text, int at, int end) {
+        int pair = at + 1 < end ? (text[at] & 0xFF) << Byte.SIZE | (text[at + 1] & 0xFF) : 0;
+        return pair == 0xC4B0 || pair == 0xC4B1 || pair == 0xC5BF || pair == 0xE284;
     }
 
     private long scan(byte[] text, int from, int to) {

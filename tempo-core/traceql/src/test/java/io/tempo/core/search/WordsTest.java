@@ -50,7 +50,11 @@ final class WordsTest {
         TestSpans spans = new TestSpans();
         spans.service("web");
         spans.begin(1, 1, 0).name("POST /checkout").attribute("http.url", "/pay/4711?qty=0").end();
-        spans.begin(2, 3, 0).name("GET /cart").attribute("note", "read timeout").end();
+        spans.begin(2, 3, 0)
+                .name("GET /cart")
+                .attribute("city", "Kayıt İstanbul")
+                .attribute("note", "read timeout")
+                .end();
         spans.begin(3, 5, 0).attribute("order.id", 1798310400123456789L).attribute("m", map).end();
         spans.begin(4, 6, 0)
                 .attribute("db.query.text", "SELECT * FROM orders\nWHERE status = 'open'")
@@ -96,6 +100,8 @@ final class WordsTest {
                     words("1798310400123456788") | ~~
                     words("42 19.5") | 6
                     words("express") | 7
+                    words("Kayıt") | 3
+                    words("istanbul") | 3
                     words("zoë GRÜßE") | 5
                     words("SELECT * FROM orders WHERE status = 'open';") | 6
                     words("failed") | 2

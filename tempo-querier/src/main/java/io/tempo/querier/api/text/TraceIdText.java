@@ -30,9 +30,10 @@ public record TraceIdText(String digits, boolean isCertain) {
 
     private static final List<Form> FORMS =
             List.of(
-                    // W3C's traceparent, and the header of AWS X-Ray.
+                    // W3C's traceparent, and the header of AWS X-Ray, where Self is a load
+                    // balancer.
                     new Form(START + "#{2}-(#{32})-#{16}-#{2}" + END, true),
-                    new Form(START + "1-(#{8})-(#{24})" + END, true),
+                    new Form(START + "(?<!Self=)1-(#{8})-(#{24})" + END, true),
                     // trace_id=…, "traceId": "…", X-B3-TraceId: …, uber-trace-id: …
                     new Form(
                             "(?<!link:)trace[-_.: ]?id[\"'\\\\\\s]{0,4}[=:\\s][\"'\\\\\\s]{0,4}"
@@ -45,7 +46,10 @@ public record TraceIdText(String digits, boolean isCertain) {
                     // In a URL, or in a log line without a label; not the value of another key.
                     new Form(
                             "(?:[?&]id=|(?<![=\\s][\"'`]|=|=\\s)" + START + ")(#{32})" + END,
-                            false));
+                            false),
+                    // Spring's [application,trace,span] and [trace-span], and B3's header, with 64
+                    // bits.
+                    new Form(START + "(#{16})[-,:/ ]#{16}" + END, false));
 
     /** The most likely id in a text. */
     public static Optional<TraceIdText> in(String text) {

@@ -64,6 +64,11 @@ record TypedComparison(String key, String operator, String value) {
             boolean failed = value.equals("true") == operator.equals("=");
             return Optional.of(failed ? "status = error" : "status != error");
         }
+        // Micrometer has an attribute of this name, but with other values.
+        if (key.equals("outcome")
+                && value.matches("ok|failed|refused|cancelled|handled|undecided")) {
+            return on("trace:outcome");
+        }
         return (key.equals("span.kind") ? on("kind") : Optional.<String>empty())
                 .or(() -> on(key))
                 .or(() -> known.field(key).flatMap(this::on))

@@ -48,6 +48,7 @@ final class TypedTextTest {
                     status = ERROR -> { status = error }
                     error=true span.kind=server -> { status = error && kind = server }
                     error=false -> { status != error }
+                    outcome=failed -> { trace:outcome = "failed" }
                     500 http.route=/cart x -> { span.http.route = "/cart" && words("500 x") }
                     service=7 duration>200 -> { resource.service.name = "7" && duration > 200ms }
                     region='eu west' && exception.type!=E -> { .region = "eu west" && event.exception.type != "E" }
@@ -119,6 +120,7 @@ final class TypedTextTest {
                     traceparent: 00-ID-00f067aa0ba902b7-01 -> true
                     uber-trace-id: ID:00f067aa0ba902b7:0:1 -> true
                     Root=1-4bf92f35-77b34da6a3ce929d0e0e4736;Sampled=1 -> true
+                    Self=1-6a000001-00112233445566778899aabb;Root=1-4bf92f35-77b34da6a3ce929d0e0e4736 -> true
                     ERROR [shop,ID,00f067aa0ba902b7] declined -> false
                     http://localhost:3200/ui/?p=trace&id=ID -> false
                     4bf92f35-77b3-4da6-a3ce-929d0e0e4736 -> false
@@ -128,6 +130,12 @@ final class TypedTextTest {
     void findsTraceIds(String text, Boolean isCertain) {
         assertThat(TraceIdText.in(text.replace("=ID", "=#").replaceAll("(?<!trace)ID|#", ID)))
                 .isEqualTo(Optional.ofNullable(isCertain).map(is -> new TraceIdText(ID, is)));
+    }
+
+    @Test
+    void findsAShortTraceIdBeforeItsSpanId() {
+        assertThat(TraceIdText.in("INFO [shop,a3ce929d0e0e4736,00f067aa0ba902b7] paid"))
+                .hasValue(new TraceIdText("a3ce929d0e0e4736", false));
     }
 
     @ParameterizedTest
